@@ -1,8 +1,9 @@
 import { EVENT_PREFIX } from '../../../shared/protocol/event-channels.ts'
 import type { StepMeter } from '../../../shared/base/glob-automaton.ts'
 import { compileGlob, type Glob } from '../../../shared/base/glob.ts'
-import type { Selectors } from '../../acl/user.ts'
-import { PatternIndex, type PatternEntry } from '../../pubsub/pattern-index.ts'
+import type { Selector, Selectors } from '../../acl/user.ts'
+import { GlobIndex } from '../../base/glob-index.ts'
+import { SortedList } from '../../base/sorted-list.ts'
 import type { Overlay } from '../../pubsub/subscriber.ts'
 import { isDenied, type CompiledGrant } from '../grant/grants.ts'
 import { isInScope, type Revocation } from './revocation.ts'
@@ -10,21 +11,30 @@ import type { SubjectIndex } from './subjects.ts'
 
 type Direction = 'subscribe' | 'publish'
 
-/** The one channel that the glob `*` does not match, though as a target it means every channel. */
-const EMPTY = ''
+type Test = (record: Revocation) => boolean
+
+const ALL_CHANNELS = [compileGlob('*')]
+
+/** The records that a search first visits by name, and then by cutoff. It doubles until one of the two ways has ended. */
+const FIRST_VISITS = 16
 
 /** Reports whether a target is more than a plain name. Most are plain, and compiling them would waste time and memory. */
 export function isPattern(target: string): boolean {
   return /[*?[\\]/.test(target)
 }
 
+/** The channels of a selector. */
+export function globsOf({ allChannels, channels }: Selector): readonly Glob[] {
+  return allChannels ? ALL_CHANNELS : channels.map(({ glob }) => glob)
+}
+
 /** The revocations of channels in force, and which channels each session loses by them. */
 export class RevokedChannels {
-  readonly #index = new PatternIndex()
-  readonly #byTarget = new Map<string, { readonly entry: PatternEntry; records: Revocation[] }>()
+  readonly #byTarget = new GlobIndex<Revocation>()
+  readonly #byCutoff = new SortedList<Revocation>(byCutoff)
   /** Every removal from a room adds one of these, so they are kept apart and cost other subjects nothing. */
   readonly #bySubject: SubjectIndex
-  /** The compiled targets of those that have a pattern. */
+  /** The compiled targets of the records that have a pattern. */
   readonly #globs = new Map<Revocation, Glob>()
 
   /** @param bySubject The caller maintains it. */
@@ -33,66 +43,86 @@ export class RevokedChannels {
   }
 
   add(record: Revocation): void {
-    if (record.scope?.kind === 'sub') {
-      if (isPattern(record.target)) this.#globs.set(record, compileGlob(record.target))
-      return
-    }
-    const known = this.#byTarget.get(record.target)
-    if (known) known.records.push(record)
-    else {
-      this.#byTarget.set(record.target, {
-        entry: this.#index.add(record.target),
-        records: [record],
-      })
-    }
+    if (isPattern(record.target)) this.#globs.set(record, compileGlob(record.target))
+    if (record.scope?.kind === 'sub') return
+    this.#byTarget.add(this.#globOf(record), record)
+    this.#byCutoff.add(record)
   }
 
   delete(record: Revocation): void {
-    if (record.scope?.kind === 'sub') {
-      this.#globs.delete(record)
-      return
+    if (record.scope?.kind !== 'sub') {
+      this.#byTarget.delete(this.#globOf(record), record)
+      this.#byCutoff.delete(record)
     }
-    const known = this.#byTarget.get(record.target)
-    if (!known) return
-    known.records = known.records.filter(({ id }) => id !== record.id)
-    if (known.records.length > 0) return
-    this.#byTarget.delete(record.target)
-    this.#index.delete(known.entry)
+    this.#globs.delete(record)
   }
 
   /** The revocation that takes a channel away from a session in one direction, if there is one. */
   find(grant: CompiledGrant, channel: string, direction: Direction): Revocation | undefined {
-    for (const record of this.#bySubject.of(grant.sub)) {
-      if (!applies(record, grant, direction)) continue
-      const { target } = record
-      if (target === '*' || (this.#globs.get(record)?.matches(channel) ?? target === channel))
-        return record
-    }
-    if (this.#byTarget.size === 0) return undefined
-    for (const { name } of this.#index.matching(channel)) {
-      const found = this.#among(name, grant, direction)
-      if (found) return found
-    }
-    return channel === EMPTY ? this.#among('*', grant, direction) : undefined
+    const takes: Test = (record) => applies(record, grant, direction) && this.#has(record, channel)
+    for (const record of this.#bySubject.of(grant.sub)) if (takes(record)) return record
+    return this.#byTarget.find({ literalHead: channel, isLiteral: true }, takes)
   }
 
   /** Reports whether a message that comes by `pattern` may be on a channel that a session has lost. */
   mayReach(grant: CompiledGrant, pattern: Glob, meter: StepMeter): boolean {
-    for (const record of this.#bySubject.of(grant.sub)) {
-      if (!applies(record, grant, 'subscribe')) continue
-      if (pattern.mayOverlap(this.#globs.get(record) ?? compileGlob(record.target), meter))
-        return true
-    }
-    for (const [target, { entry }] of this.#byTarget) {
-      if (!this.#among(target, grant, 'subscribe')) continue
-      if (pattern.mayOverlap(entry.glob, meter)) return true
-    }
-    return false
+    const reaches: Test = (record) =>
+      applies(record, grant, 'subscribe') && pattern.mayOverlap(this.#globOf(record), meter)
+    for (const record of this.#bySubject.of(grant.sub)) if (reaches(record)) return true
+    return this.some(() => [pattern], [grant.issuedAtMs, Infinity], reaches)
   }
 
-  #among(target: string, grant: CompiledGrant, direction: Direction): Revocation | undefined {
-    return this.#byTarget.get(target)?.records.find((record) => applies(record, grant, direction))
+  /**
+   * Reports whether a record that names no subject passes a test. The test gets at least the records that overlap one of the globs
+   * and have their cutoff in the range, some of them twice.
+   *
+   * A broad pattern overlaps many records, and an old token precedes many cutoffs. The cost follows the smaller of those numbers.
+   */
+  some(
+    globsToSearch: () => readonly Glob[],
+    [fromMs, toMs]: readonly [fromMs: number, toMs: number],
+    test: Test,
+  ): boolean {
+    const isFromStart: Test = (record) => cutoffOf(record) >= fromMs
+    const [first] = this.#byCutoff.from(isFromStart)
+    if (!first || cutoffOf(first) > toMs) return false
+    const globs = globsToSearch()
+    const passes: Test = (record) => isFromStart(record) && cutoffOf(record) <= toMs && test(record)
+    for (let visits = FIRST_VISITS; ; visits *= 2) {
+      let left = visits
+      const passesOrStops: Test = (record) => --left < 0 || passes(record)
+      const isFound = globs.some((glob) =>
+        this.#byTarget.find(glob, glob.isLiteral ? passes : passesOrStops),
+      )
+      if (left >= 0) return isFound
+      left = visits
+      for (const record of this.#byCutoff.from(isFromStart)) {
+        if (cutoffOf(record) > toMs || --left < 0) break
+        if (test(record)) return true
+      }
+      if (left >= 0) return false
+    }
   }
+
+  /** As a glob, `*` does not match the empty channel. As a target, it means every channel. */
+  #has(record: Revocation, channel: string): boolean {
+    const { target } = record
+    return target === '*' || (this.#globs.get(record)?.matches(channel) ?? target === channel)
+  }
+
+  #globOf(record: Revocation): Glob {
+    return this.#globs.get(record) ?? compileGlob(record.target)
+  }
+}
+
+/** Without BEFORE, a revocation covers tokens of any time. */
+function cutoffOf({ beforeMs = Number.MAX_SAFE_INTEGER }: Revocation): number {
+  return beforeMs
+}
+
+/** Sorts the earliest cutoff first. */
+export function byCutoff(one: Revocation, other: Revocation): number {
+  return cutoffOf(one) - cutoffOf(other) || one.id - other.id
 }
 
 function applies(record: Revocation, grant: CompiledGrant, direction: Direction): boolean {

@@ -444,7 +444,9 @@ export class Enforcement {
     if (!settles(record)) return
     const sessions = this.#sessions
     const subject = subjectNameOf(record)
-    const clients = subject === undefined ? sessions.clients() : sessions.index.find('sub', subject)
+    const { index } = sessions
+    const clients =
+      subject === undefined ? index.holdersOf(record.target) : index.find('sub', subject)
     this.#sweep([...clients], (client, grant) => {
       if (concernOf(grant)(record)) sessions.settle(client)
     })

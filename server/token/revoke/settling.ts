@@ -4,7 +4,7 @@
 import { compileGlob, type Glob } from '../../../shared/base/glob.ts'
 import { SortedList } from '../../base/sorted-list.ts'
 import type { CompiledGrant } from '../grant/grants.ts'
-import { isPattern } from './channels.ts'
+import { byCutoff, globsOf, isPattern, type RevokedChannels } from './channels.ts'
 import { isFrom, isSubjectCutoff, purposeOf, type Revocation } from './revocation.ts'
 import { SubjectIndex } from './subjects.ts'
 
@@ -50,33 +50,27 @@ function settledAtMs({ atMs, beforeMs }: Cutoff): number {
 /** Finds the revocations that call for a new token, although they do not reject the current one. */
 export class Settling {
   readonly #subjects: SubjectIndex
-  readonly #channelRechecks = new SortedList<Cutoff>(
-    (one, other) => one.beforeMs - other.beforeMs || one.id - other.id,
-  )
+  readonly #channels: RevokedChannels
   /** A provisional token is younger than the cutoff, so it can outlive the record. */
   readonly #ended = new SubjectIndex()
+  readonly #endedRechecks = new SortedList<Cutoff>(byCutoff)
   /** When each of those can be dropped, roughly in that order. */
-  readonly #dropAtMs = new Map<Revocation, number>()
+  readonly #dropAtMs = new Map<Cutoff, number>()
 
-  /** @param subjects The caller maintains it. */
-  constructor(subjects: SubjectIndex) {
+  /** The caller maintains both indexes. */
+  constructor(subjects: SubjectIndex, channels: RevokedChannels) {
     this.#subjects = subjects
-  }
-
-  add(record: Revocation): void {
-    if (settles(record) && !isSubjectCutoff(record)) this.#channelRechecks.add(record)
-  }
-
-  delete(record: Revocation): void {
-    if (settles(record)) this.#channelRechecks.delete(record)
+    this.#channels = channels
   }
 
   /** Keeps a record that has ended for as long as its provisional tokens can be valid. */
   ended(record: Revocation, endedAtMs: number, nowMs: number): void {
     this.dropEnded(nowMs)
     if (!settles(record) || endedAtMs + MAX_AFTER_CUTOFF_MS <= nowMs) return
+    if (this.#dropAtMs.has(record)) return
     this.#dropAtMs.set(record, endedAtMs + MAX_AFTER_CUTOFF_MS)
-    this.#ended.add(record)
+    if (isSubjectCutoff(record)) this.#ended.add(record)
+    else this.#endedRechecks.add(record)
   }
 
   /** The number of records that {@link ended} has kept. */
@@ -90,6 +84,7 @@ export class Settling {
       if (atMs > nowMs) break
       this.#dropAtMs.delete(record)
       this.#ended.delete(record)
+      this.#endedRechecks.delete(record)
     }
   }
 
@@ -99,16 +94,18 @@ export class Settling {
     const { sub, issuedAtMs } = grant
     const concerns = concernOf(grant)
     let first: Cutoff | undefined
-    const records = [
-      ...this.#subjects.of(sub),
-      ...this.#rechecksBefore(issuedAtMs),
-      ...this.#ended.of(sub),
-      ...this.#ended.general,
-    ]
-    for (const record of records) {
-      if (!settles(record) || (first && settledAtMs(first) <= settledAtMs(record))) continue
+    const consider = (record: Revocation): false => {
+      if (!settles(record) || (first && settledAtMs(first) <= settledAtMs(record))) return false
       const isEarly = record.beforeMs < issuedAtMs && issuedAtMs <= lastProvisionalMs(record)
       if (isEarly && concerns(record)) first = record
+      return false
+    }
+    for (const record of [...this.#subjects.of(sub), ...this.#ended.of(sub)]) consider(record)
+    const fromMs = issuedAtMs - MAX_AFTER_CUTOFF_MS
+    this.#channels.some(() => grantedBy(grant), [fromMs, issuedAtMs], consider)
+    for (const record of this.#endedRechecks.from(({ beforeMs }) => beforeMs >= fromMs)) {
+      if (record.beforeMs >= issuedAtMs) break
+      consider(record)
     }
     if (!first) return undefined
     const atMs = settledAtMs(first)
@@ -118,18 +115,13 @@ export class Settling {
   /** Reports whether a recheck has taken a channel from a token. */
   isOutdated(grant: CompiledGrant): boolean {
     const concerns = concernOf(grant)
-    for (const record of this.#channelRechecks.from(({ beforeMs }) => beforeMs >= grant.issuedAtMs))
-      if (concerns(record)) return true
-    return false
+    const takes = (record: Revocation): boolean => settles(record) && concerns(record)
+    return this.#channels.some(() => grantedBy(grant), [grant.issuedAtMs, Infinity], takes)
   }
+}
 
-  *#rechecksBefore(issuedAtMs: number): Iterable<Cutoff> {
-    const fromMs = issuedAtMs - MAX_AFTER_CUTOFF_MS
-    for (const record of this.#channelRechecks.from(({ beforeMs }) => beforeMs >= fromMs)) {
-      if (record.beforeMs >= issuedAtMs) return
-      yield record
-    }
-  }
+function grantedBy({ user }: CompiledGrant): Glob[] {
+  return ([] as Glob[]).concat(...user.selectors.map(globsOf))
 }
 
 /** Returns a test of whether a record is of a token's issuer and, if it names channels, whether the token grants one of them. */
@@ -140,7 +132,7 @@ export function concernOf(grant: CompiledGrant): (record: Revocation) => boolean
     const { kind, target } = record
     if (!isFrom(record, grant)) return false
     if (kind !== 'channel' || selectors.some(({ allChannels }) => allChannels)) return true
-    globs ??= selectors.flatMap(({ channels }) => channels.map(({ glob }) => glob))
+    globs ??= grantedBy(grant)
     if (!isPattern(target)) return globs.some((glob) => glob.matches(target))
     const [revoked, meter] = [compileGlob(target), { steps: 0 }]
     return globs.some((glob) => glob.mayOverlap(revoked, meter))

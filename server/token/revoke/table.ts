@@ -60,7 +60,7 @@ export class RevocationTable {
   readonly subjects = new SubjectIndex()
   /** Revocations of channels, for the overlays of sessions. */
   readonly channels = new RevokedChannels(this.subjects)
-  readonly settling = new Settling(this.subjects)
+  readonly settling = new Settling(this.subjects, this.channels)
   /** Called for each record that a summary has replaced. */
   onAbsorbed: (id: number) => void = () => {}
   /** Called once for each record that has ended, when it is no longer in force. */
@@ -402,7 +402,6 @@ export class RevocationTable {
     this.#ofKeys.delete(id)
     this.#counts[quotaOf(record)]--
     this.subjects.delete(record)
-    this.settling.delete(record)
     if (record.kind === 'channel') this.channels.delete(record)
     if (record.kind !== 'sub') for (const key of nameKeys(record)) this.#byName.delete(key, record)
     return record
@@ -486,7 +485,6 @@ export class RevocationTable {
     if (record.kind === 'channel') this.channels.add(record)
     if (record.kind !== 'sub') for (const key of nameKeys(record)) this.#byName.add(key, record)
     this.subjects.add(record)
-    this.settling.add(record)
     this.#byAge.add(record)
     this.#counts[quotaOf(record)]++
     if (kept.endsAtMs === Infinity) return

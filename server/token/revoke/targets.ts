@@ -5,6 +5,7 @@ import type { Subscriber } from '../../pubsub/subscriber.ts'
 import { compileGlob } from '../../../shared/base/glob.ts'
 import type { CompiledGrant } from '../grant/grants.ts'
 import { targetTest } from './channels.ts'
+import { ChannelHolders } from './holders.ts'
 import { eachName, hasName, isFrom, isInScope } from './revocation.ts'
 import type { IdentityKind, RevocationOrder } from './revocation.ts'
 
@@ -26,6 +27,8 @@ interface Signer {
  * it hits. All of these names are fixed for the life of a grant: roles are those that the token asks for.
  */
 export class SessionIndex {
+  /** An edit of a role changes these names: see {@link regrant}. */
+  readonly #holders = new ChannelHolders()
   readonly #byKind: Readonly<Record<Exclude<IndexedKind, SignerKind>, ClientIndex>> = {
     jti: new ClientIndex(),
     sub: new ClientIndex(),
@@ -48,7 +51,15 @@ export class SessionIndex {
     if (signer?.clients.has(client)) return
     if (signer) signer.clients.add(client)
     else this.#signers.set(name, { grant, clients: new Set([client]) })
+    this.#holders.add(client, grant.user.selectors)
     this.#size++
+  }
+
+  /** Follows a session whose grant was compiled again. */
+  regrant(client: Client, before: CompiledGrant, after: CompiledGrant): void {
+    if (before.user.selectors === after.user.selectors) return
+    this.#holders.delete(client, before.user.selectors)
+    this.#holders.add(client, after.user.selectors)
   }
 
   /** @param grant The one that the session was added with. */
@@ -58,8 +69,15 @@ export class SessionIndex {
     })
     const name = signerName(grant)
     const clients = this.#signers.get(name)?.clients
-    if (clients?.delete(client)) this.#size--
-    if (clients?.size === 0) this.#signers.delete(name)
+    if (!clients?.delete(client)) return
+    if (clients.size === 0) this.#signers.delete(name)
+    this.#holders.delete(client, grant.user.selectors)
+    this.#size--
+  }
+
+  /** At least the sessions whose tokens grant a channel that a pattern matches. */
+  holdersOf(pattern: string): Iterable<Client> {
+    return this.#holders.of(pattern)
   }
 
   /** The sessions of a name. */
@@ -143,10 +161,11 @@ export function blockedTargets(
   })
 }
 
-/** The live sessions to which the revocation of a channel applies, whatever they are subscribed to. */
+/** The live sessions in the scope of a channel's revocation, whatever they are subscribed to. It may omit those that lack the channel. */
 export function sessionsOfScope(order: RevocationOrder, sessions: LiveSessions): Client[] {
-  const { scope } = order
-  const clients = scope ? sessions.index.find(scope.kind, scope.name) : sessions.clients()
+  const { scope, target } = order
+  const { index } = sessions
+  const clients = scope ? index.find(scope.kind, scope.name) : index.holdersOf(target)
   return [...clients].filter((client) => {
     const grant = sessions.grantOf(client)
     return grant && isInScope(order, grant)

@@ -255,6 +255,7 @@ export class TokenSessions {
   #reevaluate(client: Client, session: Session, always: boolean): boolean {
     const grant = this.#parts.authenticator.recompile(session.grant)
     if (grant === session.grant && !always) return false
+    this.#index.regrant(client, session.grant, grant)
     session.grant = grant
     return this.#judge(client, grant)
   }
