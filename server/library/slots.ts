@@ -11,12 +11,16 @@ interface Slot {
 /** Limits the calls in flight. `fetch` opens a connection for each, so a burst would exceed the server's connection limits. */
 export class Slots {
   readonly #size: number
+  readonly #leaseMs: number
   readonly #taken = new Set<Slot>()
   /** Oldest first. */
   readonly #waiting = new Set<Slot>()
+  /** The waiting call that knows that it is the first. */
+  #watching: Slot | undefined
 
-  constructor(size: number) {
+  constructor(size: number, leaseMs = LEASE_MS) {
     this.#size = size
+    this.#leaseMs = leaseMs
   }
 
   /**
@@ -40,7 +44,10 @@ export class Slots {
       for (this.#grant(); this.#waiting.has(slot); this.#grant()) {
         signal?.throwIfAborted()
         slot.wake = new AbortController()
-        await sleep(Math.min(LEASE_MS, deadlineMs() - monotonicMs()), slot.wake.signal)
+        await sleep(
+          Math.min(this.#nextLookMs(slot), deadlineMs() - monotonicMs()),
+          slot.wake.signal,
+        )
         if (monotonicMs() >= deadlineMs()) return late()
       }
       return await call()
@@ -52,6 +59,12 @@ export class Slots {
     }
   }
 
+  /** Only the first waiting call watches the leases, since there may be thousands. */
+  #nextLookMs(slot: Slot): number {
+    const [[first], [oldest]] = [this.#waiting, this.#taken]
+    return slot === first && oldest ? oldest.untilMs - monotonicMs() : LEASE_MS
+  }
+
   #grant(): void {
     const nowMs = monotonicMs()
     for (const slot of this.#taken) {
@@ -59,10 +72,14 @@ export class Slots {
       this.#taken.delete(slot)
     }
     for (const slot of this.#waiting) {
-      if (this.#taken.size >= this.#size) return
+      if (this.#taken.size >= this.#size) {
+        if (slot !== this.#watching) slot.wake?.abort()
+        this.#watching = slot
+        return
+      }
       this.#waiting.delete(slot)
       this.#taken.add(slot)
-      slot.untilMs = nowMs + LEASE_MS
+      slot.untilMs = nowMs + this.#leaseMs
       slot.wake?.abort()
     }
   }

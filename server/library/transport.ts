@@ -14,6 +14,9 @@ import { Slots } from './slots.ts'
 /** If requests are only slow, a second copy of each would add to the overload. */
 const MAX_HEDGES = 4
 
+/** By then a revocation is in effect, and only waits for other gateways to confirm it. A stalled one must not hold up the next revocation. */
+const REVOCATION_LEASE_MS = 100
+
 type Fields = Record<string, unknown>
 
 /** All that makes one call wait for another. */
@@ -95,7 +98,7 @@ export class Transport {
     return {
       slots,
       hedgeSlots,
-      revocationSlots: new Slots(concurrency),
+      revocationSlots: new Slots(concurrency, REVOCATION_LEASE_MS),
       batcher: new Batcher(
         (batch) => this.#sender.send(batch, slots, hedgeSlots),
         this.#size,

@@ -7,6 +7,7 @@ import { describeClient } from '../../client/describe.ts'
 import type { Request } from '../../resp/request.ts'
 import { optionWords, ordersOf, type ParsedOrder } from '../../token/revoke/order.ts'
 import type { RevocationOrder } from '../../token/revoke/revocation.ts'
+import { subjectNameOf } from '../../token/revoke/user-pair.ts'
 import { textsFrom } from '../arguments.ts'
 import type { CommandContext, Completion, ReadContext, Services } from '../context.ts'
 import { readAtOthers } from '../diagnostics/fleet.ts'
@@ -60,22 +61,29 @@ export async function fleetDryRun(
   const calledMs = Math.floor(server.sharedClock.wallMs())
   // A gateway may have joined since the last heartbeat. If this fails, the known ones are reported as missing.
   await server.control.sync()
-  let { beforeMs } = read.order
+  const { order } = read
+  // A cutoff that covers all live sessions counts the same as none. So the count need not wait for it, as a revocation may.
+  const coversLive = read.live ?? (read.now && subjectNameOf(order) !== undefined)
+  const counted = { ...order, ...(coversLive && { beforeMs: undefined }) }
+  const target = order.kind === 'all' ? [] : [order.target]
+  // Gateways of every release accept these words.
+  const options = optionWords({ ...counted, expiresAtMs: undefined, atMs: 0 })
+  const words = ['TOKEN', 'REVOKE', order.kind, ...target, ...options, 'DRYRUN']
   // Each gateway knows only the tokens of its own sessions.
-  const cutoffs = (read.now ?? read.live) && (await server.control.calls?.call(CUTOFF, given))
+  const [cutoffs, results] = await Promise.all([
+    (read.now ?? read.live) && server.control.calls?.call(CUTOFF, given),
+    readAtOthers(server, 'token|revoke', words),
+  ])
+  let { beforeMs } = order
   for (const each of cutoffs ?? []) {
     if ('body' in each) beforeMs = Math.max(beforeMs ?? 0, Number(each.body) || 0)
   }
-  const typed = { ...read.order, beforeMs }
-  const orders = ordersOf(read).map((order) => ({ ...order, beforeMs }))
-  const target = typed.kind === 'all' ? [] : [typed.target]
-  // Gateways of every release accept these words.
-  const options = optionWords({ ...typed, expiresAtMs: undefined, atMs: 0 })
-  const words = ['TOKEN', 'REVOKE', typed.kind, ...target, ...options, 'DRYRUN']
+  const typed = { ...order, beforeMs }
+  const orders = ordersOf(read).map((each) => ({ ...each, beforeMs }))
   let sessions = orders.flatMap((order) => server.tokens.revocation.targets(order)).length
   let holders = holdersOf(server, orders)
   const missing: string[] = []
-  for (const each of await readAtOthers(server, 'token|revoke', words)) {
+  for (const each of results) {
     if ('failure' in each && each.failure === LEASE_EXPIRED) continue
     const counts = 'body' in each ? countsIn(each.body) : undefined
     if (counts === undefined) missing.push(toByteString(each.node.name))
