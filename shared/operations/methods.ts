@@ -119,7 +119,8 @@ function coveringLive(invoke: Invoke): Invoke {
     })
 }
 
-function namedArguments(name: OperationName, args: readonly unknown[]): Fields {
+/** Reads the arguments of a method into one object. @throws {BackendError} */
+export function namedArguments(name: OperationName, args: readonly unknown[]): Fields {
   const names = positionalNames(name, args)
   const [given, extra] = args.slice(names.length)
   const options = given ?? {}

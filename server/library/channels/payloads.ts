@@ -17,16 +17,18 @@ import {
   type LossWarning,
 } from './encode.ts'
 import { matchChannel, noFamilyText, type Family } from './family.ts'
+import { withLiteralNames, type GuardedMethods } from './literal-names.ts'
 import { reportingUnvalidated, validating } from './validating.ts'
 
 /**
- * Replaces the publishing methods of a backend, and keeps the others.
+ * Replaces the methods of a backend that declarations change, and keeps the others.
  *
  * @param report Gets the error of a call that is not awaited.
  * @param publishEvent Sends the messages of `emit`.
  */
 export function withChannels(
-  raw: Pick<OperationMethods, 'publish' | 'publishBatch'> & { readonly hook: HookMethod },
+  raw: Pick<OperationMethods, 'publish' | 'publishBatch'> &
+    GuardedMethods & { readonly hook: HookMethod },
   families: readonly Family[],
   report: (error: unknown) => void,
   warn: LossWarning,
@@ -56,6 +58,7 @@ export function withChannels(
     raw.hook(typeof decide === 'function' ? validating(families, decide, warn) : decide, options)
   return {
     ...raw,
+    ...withLiteralNames(raw, families),
     publish: (...args: Parameters<typeof publish>) => reportUnawaited(publish(...args), report),
     publishBatch: (...args: Parameters<typeof publishBatch>) =>
       reportUnawaited(publishBatch(...args), report),
