@@ -3,8 +3,11 @@ import type { Journal } from '../journal.ts'
 import type { SharedPart } from '../part.ts'
 import { splitKey } from '../register.ts'
 
-/** Registers that each round checks for having ended. */
+/** Registers that each round checks for having ended, at least. */
 const SWEPT_REGISTERS = 200
+
+/** A pass over all registers takes at most this many rounds. At a fixed pace, it would never end once they are added faster. */
+const PASS_ROUNDS = 300
 
 /** Keys of one command to the upstream. */
 const BATCH_KEYS = 500
@@ -53,7 +56,7 @@ export class Forgetting {
     for (const part of parts.values()) {
       for (const key of part.takeDropped?.() ?? []) this.#found.add(key)
     }
-    for (const key of ledger.sweep(SWEPT_REGISTERS)) {
+    for (const key of ledger.sweep(Math.max(SWEPT_REGISTERS, ledger.size / PASS_ROUNDS))) {
       if (this.#found.has(key) || !this.#isDropped(key)) continue
       // When a value ends depends on the configuration, so only one gateway decides that for the upstream.
       if (isFirst()) this.#found.add(key)
