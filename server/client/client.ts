@@ -141,6 +141,8 @@ export class Client implements Subscriber {
   /** Made by the first WATCH, until the next transaction ends. */
   watched: Watched | undefined
   overlay: Overlay | undefined
+  /** It has sent `PING respcast-recheck`, so a channel's recheck need not close it. */
+  followsRechecks = false
   /** Full name of the last command. */
   lastCommand = ''
   /** Monotonic milliseconds of the last byte received. */

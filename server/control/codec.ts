@@ -241,6 +241,7 @@ export function encodeNode(record: NodeRecord): string {
     isDraining,
     isJoining: record.isJoining,
     mergesRevocations: record.mergesRevocations,
+    mergesChannelRechecks: record.mergesChannelRechecks,
     digests,
     parts,
     clockSkewMs,
@@ -279,6 +280,7 @@ export function decodeNode(id: string, number: number, text: string): NodeRecord
     isDraining: fields['isDraining'] === true,
     ...(fields['isJoining'] === true && { isJoining: true }),
     ...(fields['mergesRevocations'] === true && { mergesRevocations: true }),
+    ...(fields['mergesChannelRechecks'] === true && { mergesChannelRechecks: true }),
     digests: {
       issuers: textOf(digests['issuers']),
       acl: textOf(digests['acl']),

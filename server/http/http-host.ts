@@ -12,6 +12,7 @@ import type { HistoryStore } from '../history/store.ts'
 import type { PublishHooks } from '../hook/hooks.ts'
 import type { Presence } from '../presence/presence.ts'
 import type { PublishSpace } from '../pubsub/registry.ts'
+import type { RevocationTable } from '../token/revoke/table.ts'
 import type { Admission } from '../transport/admission.ts'
 import type { EventStreamHost } from '../transport/event-stream.ts'
 import type { ReceptionHost } from '../transport/reception.ts'
@@ -26,6 +27,7 @@ export interface HttpHost extends ReceptionHost, EventStreamHost {
   readonly authenticator: MethodsHost['authenticator']
   readonly followers: MethodsHost['followers']
   readonly presence: Pick<Presence, 'hasRule'>
+  readonly tokens: { readonly revocations: Pick<RevocationTable, 'watch'> }
   readonly flusher: ReceptionHost['flusher'] & Pick<Flusher, 'whenRoom'>
   readonly config: Config
   readonly table: { readonly catalog: CommandCatalog }

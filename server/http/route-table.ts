@@ -1,7 +1,7 @@
 import type { HTTPMethods } from 'fastify'
 import { isRouteOn } from '../config/routes.ts'
 import type { Settings } from '../config/settings.ts'
-import { apiRoutes } from './api/route.ts'
+import { apiRoutes, type ApiEntrance } from './api/route.ts'
 import type { ClientRoute } from './client-routes/route.ts'
 import { eventsRoutes, type EventsEntrance } from './events/route.ts'
 import { historyRoutes } from './history/route.ts'
@@ -28,7 +28,7 @@ export interface PathRoutes {
 /** The routes at the path that one directive names. */
 export interface RouteGroup extends Omit<PathRoutes, 'path' | 'prefix'> {
   readonly name: RespcastRoute
-  readonly routes: (entrance: EventsEntrance, path: string) => ClientRoute[]
+  readonly routes: (entrance: EventsEntrance & ApiEntrance, path: string) => ClientRoute[]
 }
 
 /** Every HTTP route that runs commands, on the public listener and in the plugin. */

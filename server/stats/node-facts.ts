@@ -109,6 +109,7 @@ export function nodeFacts(
       registry.patternCount,
     isDraining: drain.isDraining,
     mergesRevocations: config.boolean('token-merge-revocations') || undefined,
+    mergesChannelRechecks: config.boolean('token-merge-channel-rechecks') || undefined,
     digests: { ...digests, keys: keysDigest(issuers), users: sharedUsers.digest },
     differingUsers: { names: sharedUsers.differing, count: sharedUsers.differing.length },
   }

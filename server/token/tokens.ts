@@ -111,6 +111,7 @@ export function createTokens(server: TokenHost): Tokens {
     scheduler: server.scheduler,
     clock,
     terms: () => terms.issuers,
+    graceMs: () => config.seconds('token-expiry-grace') * 1000,
     path,
     confirm,
     nodeNumber: node.number,

@@ -547,7 +547,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
    * Takes a notice of the server about the token of this connection.
    *
    * @param name `accepted` (user, ms left), `granted`, `expiring` (ms left), `expired` (ms of grace), `revoked` (channel, message),
-   *   `recheck`, `outdated`; servers may have others.
+   *   `recheck`, `outdated`, `removed`; servers may have others.
    */
   #noticed(name: string, first: RespValue, second: RespValue): void {
     if (name === 'accepted') {
@@ -577,6 +577,8 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
       this.#connection.tokens.isOutdated = true
       this.#connection.tokens.isUnannounced = false
       this.#connection.access.refresh('revoked')
+    } else if (name === 'removed') {
+      this.#connection.tokens.removed()
     } else if (name === 'revoked') {
       const key = first instanceof Uint8Array ? byteString(first) : ''
       for (const registry of this.#registries) registry.revoked(key, textOf(second))

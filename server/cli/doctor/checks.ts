@@ -61,6 +61,10 @@ export async function* checksOf(url: string, plan: Plan): AsyncGenerator<Check> 
   const isFenced = error && isCutOff(`${error.code} ${error.message}`)
   yield ['upstream', facts ? checkUpstream(facts) : isFenced ? CUT_OFF : unknown]
   if (facts) yield* upstreamWarnings(facts)
+  if (facts?.quota) {
+    const { cause, remedy } = facts.quota
+    yield ['revocations', { status: 'warning', detail: cause, remedy: `${remedy}.` }]
+  }
   yield ['clock', facts ? checkClock(facts) : unknown]
   yield ['address', facts && api ? checkAddress(facts, api) : unknown]
   yield ['spoofing', facts && api ? await checkSpoofing(facts, api) : unknown]

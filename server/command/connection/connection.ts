@@ -1,4 +1,5 @@
 import { LAG_PING } from '../../../shared/protocol/lag-ping.ts'
+import { RECHECK_PING } from '../../../shared/protocol/recheck-ping.ts'
 import { RELOAD_PING } from '../../../shared/protocol/outage-pushes.ts'
 import { RETRY_PING } from '../../../shared/protocol/retry-window.ts'
 import * as arg from '../argument.ts'
@@ -233,11 +234,17 @@ function pushReloadSlot({ client, inTransaction, reply, server }: CommandContext
   reply.integer(server.reloadSlots.take(client))
 }
 
+function followRechecks({ client, inTransaction, server }: CommandContext): void {
+  if (client.isWebSocket && client.protocol === 3 && !inTransaction)
+    server.tokens.followRechecks(client)
+}
+
 function ping(context: CommandContext, request: Request): void {
   const { client, reply } = context
   if (request.count === 2 && request.text(1) === LAG_PING) pushLag(context)
   if (request.count === 2 && request.text(1) === RETRY_PING) pushRetryWindow(context)
   if (request.count === 2 && request.text(1) === RELOAD_PING) pushReloadSlot(context)
+  if (request.count === 2 && request.text(1) === RECHECK_PING) followRechecks(context)
   client.output.pacer?.checkpoint()
   if (request.count > 2) {
     reply.error(`ERR ${wrongArity('ping')}`)

@@ -1,6 +1,7 @@
-import { isRepeat, summaryOf, type Summary } from '../../token/revoke/merge.ts'
-import { isSubjectCutoff, quotaOf } from '../../token/revoke/revocation.ts'
-import type { Revocation, RevocationOrder } from '../../token/revoke/revocation.ts'
+import { summaryOf, type Summary } from '../../token/revoke/merge.ts'
+import { isChannelRecheck, isSubjectCutoff, quotaOf } from '../../token/revoke/revocation.ts'
+import type { Quota, Revocation, RevocationOrder } from '../../token/revoke/revocation.ts'
+import { hasRunOut, isRecent, revives, settles } from '../../token/revoke/settling.ts'
 import type { RevocationTable } from '../../token/revoke/table.ts'
 import { subjectNameOf } from '../../token/revoke/user-pair.ts'
 import type { Services } from '../context.ts'
@@ -15,39 +16,54 @@ interface Admission {
   readonly atMs: number
 }
 
-/** Finds room for the records of one TOKEN REVOKE. @returns Undefined if there is none. */
-export function admit(server: Services, orders: readonly RevocationOrder[]): Admission | undefined {
+/** Finds room for the records of one TOKEN REVOKE. @returns The quota that has none. */
+export function admit(server: Services, orders: readonly RevocationOrder[]): Admission | Quota {
   const { config, control, sharedClock, tokens } = server
   const table = tokens.revocations
   // An older gateway would keep the summaries in addition to their records.
   const merges =
     config.boolean('token-merge-revocations') &&
     control.nodes.every(({ mergesRevocations }) => mergesRevocations)
+  const mergesRechecks =
+    config.boolean('token-merge-channel-rechecks') &&
+    control.nodes.every(({ mergesChannelRechecks }) => mergesChannelRechecks)
   const summaries: Summary[] = []
-  let atMs = Math.floor(sharedClock.wallMs())
+  const nowMs = Math.floor(sharedClock.wallMs())
+  let atMs = nowMs
+  table.shortenIfFull()
   for (const order of orders) {
     const quota = quotaOf(order)
-    const subject = isSubjectCutoff(order) ? subjectNameOf(order) : undefined
-    let summary: Summary | undefined
-    if (merges && subject !== undefined) {
-      const repeats = [...table.subjects.of(subject)].filter((each) => isRepeat(each, order))
-      summary = summaryOf(subject, mergeable(table, repeats))
-    }
+    const isMerged = isChannelRecheck(order) ? mergesRechecks : merges && isSubjectCutoff(order)
+    let summary = isMerged ? summaryOfRepeats(table, order, nowMs) : undefined
     if (!summary && table.usageOf(quota) >= 1) {
-      summary = merges && quota === 'routine' ? summaryOfCrowded(table) : undefined
-      if (!summary) return undefined
+      summary = merges && quota === 'routine' ? summaryOfCrowded(table, nowMs) : undefined
+      if (!summary) return quota
     }
     if (summary) summaries.push(summary)
-    if (subject === undefined) continue
-    for (const each of [...summaries, ...table.subjects.summariesOf(subject)]) {
-      if (subjectNameOf(each) === subject) atMs = Math.max(atMs, each.atMs + 1)
-    }
+    if (!settles(order)) continue
+    const own = summaries.filter((each) => subjectNameOf(each) === subjectNameOf(order))
+    for (const each of [...own, ...table.subjects.summariesOf(order)])
+      atMs = Math.max(atMs, each.atMs + 1)
   }
   return { summaries, atMs }
 }
 
+/**
+ * A summary has the time of its newest call, and so gives the provisional tokens of the others more time. That is harmless if the new call
+ * revokes those tokens, or if the time of all calls has run out.
+ */
+function summaryOfRepeats(
+  table: RevocationTable,
+  order: RevocationOrder,
+  nowMs: number,
+): Summary | undefined {
+  const repeats = mergeable(table, table.subjects.repeatsOf(order))
+  const merged = isRecent(order, nowMs) ? repeats : repeats.filter((each) => hasRunOut(each, nowMs))
+  return summaryOf(subjectNameOf(order) ?? '', merged)
+}
+
 /** Merges all but the newest cutoff of some subject. That may reject its older tokens altogether, which is safer than a failed removal. */
-function summaryOfCrowded(table: RevocationTable): Summary | undefined {
+function summaryOfCrowded(table: RevocationTable, nowMs: number): Summary | undefined {
   const { subjects } = table
   let examined = 0
   for (const subject of subjects.crowded) {
@@ -56,11 +72,9 @@ function summaryOfCrowded(table: RevocationTable): Summary | undefined {
     const records = mergeable(table, [...subjects.of(subject)])
     const older = records.sort((one, other) => one.atMs - other.atMs).slice(0, -1)
     for (const issuer of new Set(older.map((each) => each.issuer))) {
-      const summary = summaryOf(
-        subject,
-        older.filter((each) => each.issuer === issuer),
-      )
-      if (summary) return summary
+      const merged = older.filter((each) => each.issuer === issuer)
+      const summary = summaryOf(subject, merged)
+      if (summary && !merged.some((each) => revives(summary, each, nowMs))) return summary
     }
   }
   return undefined
@@ -69,6 +83,6 @@ function summaryOfCrowded(table: RevocationTable): Summary | undefined {
 /** A cutoff in the future is often a mistake, so it keeps its id for `undo`. */
 function mergeable(table: RevocationTable, records: readonly Revocation[]): Revocation[] {
   return records.filter(
-    (each) => isSubjectCutoff(each) && each.expiresAtMs !== undefined && !table.isAhead(each),
+    (each) => settles(each) && each.expiresAtMs !== undefined && !table.isAhead(each),
   )
 }

@@ -53,7 +53,10 @@ function liftById(
 ): void | Promise<Completion> {
   const named = context.server.tokens.revocations.get(id)
   if (named) return takeBack(context, [named], wait)
-  const hint = context.server.config.boolean('token-merge-revocations') ? MAY_BE_MERGED : ''
+  const { config } = context.server
+  const merges =
+    config.boolean('token-merge-revocations') || config.boolean('token-merge-channel-rechecks')
+  const hint = merges ? MAY_BE_MERGED : ''
   context.reply.error(`ERR No active revocation with id ${id}${hint}`)
 }
 

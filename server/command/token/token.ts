@@ -16,8 +16,9 @@ import { revocations } from './revocations.ts'
 
 const NOT_DURABLE = 'MISCONF revocation is in effect but not durable'
 
-const TOO_MANY =
-  'ERR too many active revocations. Remove some with TOKEN UNREVOKE, or give them a TTL'
+const TOO_MANY = 'ERR too many active revocations'
+
+const LIFT_SOME = 'Remove some with TOKEN UNREVOKE, or give them a TTL'
 
 function revoke(context: CommandContext, request: Request): void | Promise<Completion> {
   const { reply, server } = context
@@ -33,7 +34,10 @@ function revoke(context: CommandContext, request: Request): void | Promise<Compl
   } else {
     const orders = ordersOf(read)
     const admitted = admit(server, orders)
-    if (!admitted) return reply.error(TOO_MANY)
+    if (typeof admitted === 'string') {
+      const remedy = admitted === 'routine' ? server.tokens.revocations.watch.remedy : LIFT_SOME
+      return reply.error(`${TOO_MANY}. ${remedy}`)
+    }
     const merged = admitted.summaries.map((summary) => revocation.merge(summary))
     const begun = orders.map((order) => revocation.begin(order, revokerOf(context), admitted.atMs))
     return finish(context, {

@@ -189,6 +189,10 @@ export const TOKENS = {
     'no',
     "Merge a user's earlier sign-outs and removals, so that repeats do not accumulate. Merged ones cannot be undone separately.",
   ),
+  'token-merge-channel-rechecks': boolean(
+    'no',
+    'Merge the earlier rechecks of a channel in the same way.',
+  ),
   'token-audit-file': string(
     'token-audit.log',
     'Audit log of who revoked what and why, in `dir`. The logs of other administrative commands are beside it.',

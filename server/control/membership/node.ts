@@ -37,6 +37,8 @@ export interface NodeRecord {
   readonly isJoining?: true | undefined
   /** It has `token-merge-revocations yes`. */
   readonly mergesRevocations?: true | undefined
+  /** It has `token-merge-channel-rechecks yes`. */
+  readonly mergesChannelRechecks?: true | undefined
   /** SHA-256, 16 digits, of its issuers and of its settings about the ACL, with a suffix for publish hooks: gateways of one namespace have the same. */
   readonly digests: {
     readonly issuers: string

@@ -3,6 +3,7 @@ import { isError } from '../../../shared/protocol/resp/types.ts'
 import { plainAddress } from '../../base/addresses.ts'
 import { secretWarnings } from '../../config/warnings/secret-warnings.ts'
 import { ArgumentList } from '../../resp/request.ts'
+import type { QuotaWarning } from '../../token/revoke/quota.ts'
 import type { Caller } from '../../transport/caller.ts'
 import type { Hazard } from '../../upstream/hazards.ts'
 import type { ClientRoute } from '../client-routes/route.ts'
@@ -27,6 +28,8 @@ export interface Facts {
   readonly addressHeader: string
   /** Warnings of secrets that are placeholders, for a caller that may run INFO. Older servers omit it. */
   readonly secrets?: readonly string[]
+  /** Present if revocations will fill their quota, for a caller that may run INFO. */
+  readonly quota?: QuotaWarning | undefined
   /** Null if the caller may not run INFO. */
   readonly health: {
     readonly problems: readonly string[]
@@ -40,7 +43,7 @@ export interface Facts {
 
 /** The route of {@link Facts}. It is not part of the public API. */
 export function factsRoute(
-  { core, listener }: Entrance<Pick<HttpHost, 'brokerStatus' | 'sharedClock'>>,
+  { core, listener }: Entrance<Pick<HttpHost, 'brokerStatus' | 'sharedClock' | 'tokens'>>,
   url: string,
 ): ClientRoute {
   return {
@@ -65,6 +68,7 @@ export function factsRoute(
         addressHeader: core.config.text('client-ip-header'),
         health,
         secrets: health ? secretWarnings(core.config).map(({ text }) => text) : [],
+        quota: health ? core.tokens.revocations.watch.warning : undefined,
       } satisfies Facts)
     },
   }

@@ -31,7 +31,9 @@ const NO_SUCH_OPERATION: Failure = {
   message: `unknown operation; expected one of ${OPERATION_NAMES.join(', ')}`,
 }
 
-type ApiEntrance = Entrance<Pick<HttpHost, 'broker' | 'brokerStatus' | 'scheduler' | 'sharedClock'>>
+export type ApiEntrance = Entrance<
+  Pick<HttpHost, 'broker' | 'brokerStatus' | 'scheduler' | 'sharedClock' | 'tokens'>
+>
 
 /** Wrapped, so that an argument named `status` does not make it a failure. */
 interface Body {

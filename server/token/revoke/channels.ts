@@ -15,8 +15,8 @@ type Test = (record: Revocation) => boolean
 
 const ALL_CHANNELS = [compileGlob('*')]
 
-/** The records that a search first visits by name, and then by cutoff. It doubles until one of the two ways has ended. */
-const FIRST_VISITS = 16
+/** The records for each glob that a search first visits by name, and then by cutoff. It doubles until one of the two ways has ended. */
+const FIRST_VISITS = 8
 
 /** Reports whether a target is more than a plain name. Most are plain, and compiling them would waste time and memory. */
 export function isPattern(target: string): boolean {
@@ -89,11 +89,9 @@ export class RevokedChannels {
     const globs = globsToSearch()
     const passes: Test = (record) => isFromStart(record) && cutoffOf(record) <= toMs && test(record)
     for (let visits = FIRST_VISITS; ; visits *= 2) {
-      let left = visits
+      let left = visits * globs.length
       const passesOrStops: Test = (record) => --left < 0 || passes(record)
-      const isFound = globs.some((glob) =>
-        this.#byTarget.find(glob, glob.isLiteral ? passes : passesOrStops),
-      )
+      const isFound = globs.some((glob) => this.#byTarget.find(glob, passesOrStops))
       if (left >= 0) return isFound
       left = visits
       for (const record of this.#byCutoff.from(isFromStart)) {

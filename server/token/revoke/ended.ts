@@ -36,10 +36,11 @@ export class EndedRevocations {
     return this.#byId.get(id)
   }
 
-  add(record: Revocation): void {
-    if (record.kind === 'channel') return
+  /** A channel's revocation is remembered only if it has ended early, so that its tokens could still be valid. */
+  add(record: Revocation, nowMs = Infinity): void {
+    if (record.kind === 'channel' && (record.expiresAtMs ?? 0) <= nowMs) return
     this.#insert(record)
-    if (this.#byId.size > MOST_ENDED) this.#merge()
+    if (this.#byId.size > MOST_ENDED) this.#merge(nowMs)
   }
 
   /** Removes a revocation. @returns The record, if there was one. */
@@ -75,14 +76,18 @@ export class EndedRevocations {
   }
 
   /** Puts the older half together: one record for each issuer that FROM or ISSUER named, and one for all. */
-  #merge(): void {
+  #merge(nowMs: number): void {
     const merged = new Map<string | undefined, Revocation>()
     for (const record of [...this.#byId.values()].slice(0, Math.ceil(MOST_ENDED / 2))) {
       this.delete(record.id)
       const issuer = record.kind === 'issuer' ? record.target : record.issuer
       merged.set(issuer, joined(record, merged.get(issuer), issuer))
     }
-    for (const record of merged.values()) this.#insert({ ...record, id: this.#newId() })
+    for (const record of merged.values()) {
+      // With the expiry of a record that has ended early, it would be in force.
+      const expiresAtMs = Math.min(record.expiresAtMs ?? 0, Math.floor(nowMs))
+      this.#insert({ ...record, expiresAtMs, id: this.#newId() })
+    }
   }
 }
 

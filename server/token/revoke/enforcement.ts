@@ -30,7 +30,7 @@ import {
   purposeOf,
   quotaOf,
 } from './revocation.ts'
-import type { Quota, Revocation, RevocationOrder } from './revocation.ts'
+import type { Revocation, RevocationOrder } from './revocation.ts'
 import { concernOf, settles } from './settling.ts'
 import type { RevocationTable } from './table.ts'
 import {
@@ -67,10 +67,6 @@ interface RevocationOutcome {
   readonly durable: boolean
 }
 
-/** The share of a quota from which the log warns, as the shipped alert does. */
-const WARNING_USAGE = 0.9
-const WARNING_INTERVAL_MS = 600_000
-
 const SPACES: Readonly<Record<MessageKind, HeldSpace>> = {
   message: 'channel',
   pmessage: 'pattern',
@@ -91,7 +87,6 @@ export class Enforcement {
   /** Cuts under way, by the id of their record. */
   readonly #cutting = new Map<number, Promise<void>>()
   readonly #inFlight = new Set<Promise<unknown>>()
-  readonly #warnedMs = new Map<Quota, number>()
   /** Called with a record in force here that gateways do not have so, and are to have. */
   onUncommitted: (record: Revocation) => void = () => {}
 
@@ -201,7 +196,7 @@ export class Enforcement {
   begin(order: RevocationOrder, actor: RevocationActor, atMs?: number): BegunRevocation {
     const targets = this.targets(order)
     const record = this.#table.add(unmarked(order, actor.user), actor.user, targets.length, atMs)
-    this.#warnIfNearLimit(quotaOf(record))
+    this.#table.watch.warn(this.#parts.log, quotaOf(record))
     const enforced = this.#enforce(record, targets).then(() => targets.length)
     this.#settle(record)
     const written = this.#table.commit({ op: 'revoke', record })
@@ -231,18 +226,6 @@ export class Enforcement {
       this.#cutter(record)(client, grant)
       client.forget()
     }
-  }
-
-  #warnIfNearLimit(quota: Quota): void {
-    const { clock, log } = this.#parts
-    const usage = this.#table.usageOf(quota)
-    const sinceMs = clock.monotonicMs() - (this.#warnedMs.get(quota) ?? -Infinity)
-    if (usage < WARNING_USAGE || sinceMs < WARNING_INTERVAL_MS) return
-    this.#warnedMs.set(quota, clock.monotonicMs())
-    log.warn(
-      { quota, usage },
-      'active revocations are near their limit: see RespcastRevocationsNearLimit in docs/operate/operations.md',
-    )
   }
 
   /** Settles when every in-flight TOKEN REVOKE and UNREVOKE has written both logs. */
@@ -371,16 +354,17 @@ export class Enforcement {
    * Ends subscriptions that a session may not hold under the current rules. TCP is closed without a line, as Redis does; a
    * WebSocket is told, and closed or unsubscribed. The caller has to forget a session that was {@link cut}.
    *
+   * @param staysOpen A WebSocket is only unsubscribed, whatever `ws-revocation` says.
    * @returns False if it had lost nothing.
    */
-  dropLost(client: Client, message: string): boolean {
+  dropLost(client: Client, message: string, staysOpen = false): boolean {
     const { catalog, config } = this.#parts
     const lost = lostSubscriptions(client, ruleOfSession(client, catalog))
     if (lost.length === 0) return false
     // A page often both subscribes to a room and watches it.
     const first = lost[0]?.name ?? ''
     const push = tokenPushes.revoked(lost.every(({ name }) => name === first) ? first : '', message)
-    if (!client.isWeb || config.choice('ws-revocation') === 'close') {
+    if (!client.isWeb || (!staysOpen && config.choice('ws-revocation') === 'close')) {
       this.cut(client, closeWith(CLOSES.permissionsChanged, { text: message }), push)
       return true
     }
@@ -488,10 +472,11 @@ export class Enforcement {
     const text = messageOf(record)
     // The session may have logged in with a later token since it was found.
     if (!overlay || client.closed || !isInScope(record, grant)) return
+    const isRecheck = purposeOf(record) === 'recheck'
     // First, so that the client does not take the loss for a denial.
-    if (purposeOf(record)) this.#sessions.settle(client)
+    if (isRecheck) this.#sessions.settle(client)
     client.blocked?.wake()
-    const hasLost = this.dropLost(client, text)
+    const hasLost = this.dropLost(client, text, isRecheck && client.followsRechecks)
     if (client.closed) return
     // Also closes an open share, which would let a pattern's messages through in this turn.
     client.output.dropQueued((_kind, _name, channel) => !overlay.mayReceive(channel))

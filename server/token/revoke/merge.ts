@@ -1,5 +1,5 @@
-// Repeated sign-outs and removals of a user are merged into a summary: an ordinary record with the latest of their cutoffs, which every
-// release can store and enforce. It has a new id, so undoing one call never lifts another.
+// Repeated sign-outs and removals of a user, and rechecks of a channel, are merged into a summary: an ordinary record with the latest of
+// their cutoffs, which every release can store and enforce. It has a new id, so undoing one call never lifts another.
 //
 // No deletions are logged or shared. Each server drops a record only while it holds a summary that absorbs it, so the order in which
 // records arrive, and the loss of any of them, cannot make a revoked token valid.
@@ -20,7 +20,7 @@ export function unmarked(order: RevocationOrder, by: string): RevocationOrder {
   return summaryKindOf({ by, reason }) ? { ...order, reason: `"${reason}"` } : order
 }
 
-/** Reports whether two records of one subject deny the same, apart from their cutoffs. */
+/** Reports whether two records of one subject, or two rechecks of channels, deny the same, apart from their cutoffs. */
 export function isRepeat(one: RevocationOrder, other: RevocationOrder): boolean {
   return (
     one.kind === other.kind &&

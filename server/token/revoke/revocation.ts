@@ -124,6 +124,11 @@ export function isSubjectCutoff({ kind, scope, beforeMs }: RevocationOrder): boo
   return beforeMs !== undefined && (kind === 'sub' || scope?.kind === 'sub')
 }
 
+/** Reports whether an order is that of `recheckChannel`. */
+export function isChannelRecheck(order: RevocationOrder): boolean {
+  return order.kind === 'channel' && order.scope === undefined && purposeOf(order) === 'recheck'
+}
+
 /** A position in the list of revocations, which is the same at all gateways. */
 export type ListPosition = Pick<Revocation, 'atMs' | 'id'>
 

@@ -5,7 +5,13 @@ import { compileGlob, type Glob } from '../../../shared/base/glob.ts'
 import { SortedList } from '../../base/sorted-list.ts'
 import type { CompiledGrant } from '../grant/grants.ts'
 import { byCutoff, globsOf, isPattern, type RevokedChannels } from './channels.ts'
-import { isFrom, isSubjectCutoff, purposeOf, type Revocation } from './revocation.ts'
+import {
+  isFrom,
+  isSubjectCutoff,
+  purposeOf,
+  type Revocation,
+  type RevocationOrder,
+} from './revocation.ts'
 import { SubjectIndex } from './subjects.ts'
 
 /** The time that a change has to become visible. */
@@ -33,17 +39,38 @@ export interface Provisional {
 
 type Cutoff = Revocation & { readonly beforeMs: number }
 
-/** Reports whether a record is of `recheck`, `recheckChannel`, `signOut` or `removeMember`. */
-export function settles(record: Revocation): record is Cutoff {
-  return isSubjectCutoff(record) || purposeOf(record) === 'recheck'
+/** The fields that settling depends on. */
+type Times = Pick<Revocation, 'atMs' | 'beforeMs'>
+
+/** Reports whether an order is of `recheck`, `recheckChannel`, `signOut` or `removeMember`. */
+export function settles<Order extends RevocationOrder>(
+  order: Order,
+): order is Order & { readonly beforeMs: number } {
+  return isSubjectCutoff(order) || purposeOf(order) === 'recheck'
+}
+
+/** Reports whether an order's cutoff is the current time, as far as clocks agree. */
+export function isRecent({ beforeMs = 0 }: RevocationOrder, nowMs: number): boolean {
+  return beforeMs >= nowMs - SKEW_MS
+}
+
+/** Reports whether the provisional tokens of a record have expired. */
+export function hasRunOut(record: Times, nowMs: number): boolean {
+  return settledAtMs(record) + REFRESH_MS < nowMs
+}
+
+/** Reports whether an expired provisional token of a record would be valid under a summary that replaces it. */
+export function revives(summary: Times, record: Times, nowMs: number): boolean {
+  const isCovered = lastProvisionalMs(record) <= (summary.beforeMs ?? 0)
+  return !isCovered && hasRunOut(record, nowMs) && !hasRunOut(summary, nowMs)
 }
 
 /** The latest issue time of a token that a record makes provisional. */
-function lastProvisionalMs(record: Cutoff): number {
-  return Math.min(settledAtMs(record), record.beforeMs + MAX_AFTER_CUTOFF_MS)
+function lastProvisionalMs(record: Times): number {
+  return Math.min(settledAtMs(record), (record.beforeMs ?? 0) + MAX_AFTER_CUTOFF_MS)
 }
 
-function settledAtMs({ atMs, beforeMs }: Cutoff): number {
+function settledAtMs({ atMs, beforeMs = 0 }: Times): number {
   return Math.max(atMs + SKEW_MS, beforeMs) + VISIBLE_MS
 }
 
@@ -114,10 +141,23 @@ export class Settling {
 
   /** Reports whether a recheck has taken a channel from a token. */
   isOutdated(grant: CompiledGrant): boolean {
-    const concerns = concernOf(grant)
-    const takes = (record: Revocation): boolean => settles(record) && concerns(record)
-    return this.#channels.some(() => grantedBy(grant), [grant.issuedAtMs, Infinity], takes)
+    return this.#channels.some(() => grantedBy(grant), [grant.issuedAtMs, Infinity], lossOf(grant))
   }
+
+  /** Reports whether `removeMember` has. */
+  hasRemoval(grant: CompiledGrant): boolean {
+    return [...this.#subjects.of(grant.sub)].some(lossOf(grant))
+  }
+}
+
+/** Returns a test of whether a record takes a channel from a token, but not from later ones. */
+function lossOf(grant: CompiledGrant): (record: Revocation) => boolean {
+  const concerns = concernOf(grant)
+  return (record) =>
+    record.kind === 'channel' &&
+    settles(record) &&
+    record.beforeMs >= grant.issuedAtMs &&
+    concerns(record)
 }
 
 function grantedBy({ user }: CompiledGrant): Glob[] {

@@ -12,6 +12,7 @@ import { RegisterJournal } from './journal.ts'
 import { encodeEntry, RevocationLog, type LogEntry, type LogFiles, type LogHooks } from './log.ts'
 import { EndedRevocations } from './ended.ts'
 import type { IssuerTerms } from './order.ts'
+import { QuotaWatch } from './quota.ts'
 import { RecordTexts } from './record-text.ts'
 import {
   byAge,
@@ -27,7 +28,7 @@ import {
   quotaOf,
 } from './revocation.ts'
 import type { ListPosition, Quota, Revocation, RevocationOrder } from './revocation.ts'
-import { Settling } from './settling.ts'
+import { settles, Settling } from './settling.ts'
 import { StoredRevocations } from './stored.ts'
 import { SubjectIndex } from './subjects.ts'
 
@@ -61,6 +62,7 @@ export class RevocationTable {
   /** Revocations of channels, for the overlays of sessions. */
   readonly channels = new RevokedChannels(this.subjects)
   readonly settling = new Settling(this.subjects, this.channels)
+  readonly watch: QuotaWatch
   /** Called for each record that a summary has replaced. */
   onAbsorbed: (id: number) => void = () => {}
   /** Called once for each record that has ended, when it is no longer in force. */
@@ -80,6 +82,7 @@ export class RevocationTable {
   readonly #isClockSet: () => boolean
   readonly #clock: Clock
   readonly #terms: () => readonly IssuerTerms[]
+  readonly #graceMs: () => number
   readonly #log: RevocationLog | undefined
   readonly #byId = new Map<number, Kept>()
   /** The records that reject tokens by another name than their subject. */
@@ -98,10 +101,13 @@ export class RevocationTable {
   /** The counter of ids: beyond every id that was given standalone. A gateway adds its number and offset. */
   #nextId = 1
   #isReadOnly = false
+  /** The quota `routine` has been full: see {@link shortenIfFull}. */
+  #shortens = false
 
   /**
-   * @param options `terms`: of the issuers as they are now. `path`: the log, an absolute path; without it records live as long as
-   *   the process. `onDurable`, `onUnfinished`: see {@link LogHooks}. `confirm`: rejects where another process has taken the
+   * @param options `terms`: of the issuers as they are now. `graceMs`: `token-expiry-grace`.
+   *   `path`: the log, an absolute path; without it records live as long as the process.
+   *   `onDurable`, `onUnfinished`: see {@link LogHooks}. `confirm`: rejects where another process has taken the
    *   log over. `nodeNumber`: of this gateway as it is now, 0 alone. `idOffset`: where a gateway's id counter starts.
    *   `isClockSet`: false while `clock` may be wrong; no record ends until then, see {@link followClock}.
    */
@@ -109,6 +115,7 @@ export class RevocationTable {
     readonly clock: Clock
     readonly scheduler: Scheduler
     readonly terms?: () => readonly IssuerTerms[]
+    readonly graceMs?: () => number
     readonly path?: string
     readonly files?: LogFiles
     readonly onDurable?: LogHooks['onDurable']
@@ -128,6 +135,8 @@ export class RevocationTable {
       () => this.#nextLookMs(),
     )
     this.#terms = terms
+    this.#graceMs = options.graceMs ?? (() => 0)
+    this.watch = new QuotaWatch(clock, terms, (quota) => this.usageOf(quota))
     this.#nodeNumber = nodeNumber
     this.#idOffset = options.idOffset ?? 0
     this.#isClockSet = options.isClockSet ?? (() => true)
@@ -238,10 +247,27 @@ export class RevocationTable {
     if (expiresAtMs === undefined) return undefined
     if (kind === 'channel' && beforeMs === undefined) return expiresAtMs
     const issuer = kind === 'issuer' ? record.target : record.issuer
-    const lifetimes = this.#terms()
-      .filter(({ alias }) => issuer === undefined || issuer === issuerLabel(alias))
-      .map(({ maxLifetimeSeconds }) => maxLifetimeSeconds * 1000)
-    return Math.max(expiresAtMs, issuedBy(record) + Math.max(0, ...lifetimes))
+    let [lifetimeMs, leewayMs] = [0, 0]
+    for (const { alias, maxLifetimeSeconds, leewaySeconds } of this.#terms()) {
+      if (issuer !== undefined && issuer !== issuerLabel(alias)) continue
+      lifetimeMs = Math.max(lifetimeMs, maxLifetimeSeconds * 1000)
+      leewayMs = Math.max(leewayMs, leewaySeconds * 1000)
+    }
+    const endMs = Math.max(expiresAtMs, issuedBy(record) + lifetimeMs)
+    if (!this.#shortens || !settles(record)) return endMs
+    // A lower setting rejects a token without `iat` only until its expiry is near.
+    const tokenMs = Math.max(lifetimeMs, this.watch.longestUndatedMs) + leewayMs + this.#graceMs()
+    return Math.min(endMs, Math.max(record.beforeMs, record.atMs) + Math.ceil(tokenMs))
+  }
+
+  /**
+   * Once the quota `routine` has been full, sign-outs, rechecks and removals last only as long as the current settings require, whatever
+   * their TTL. A lower `jwt-max-lifetime` then makes room at once.
+   */
+  shortenIfFull(): void {
+    if (this.#shortens || this.usageOf('routine') < 1) return
+    this.#shortens = true
+    this.followTerms()
   }
 
   /**
@@ -250,7 +276,7 @@ export class RevocationTable {
    */
   followTerms(): void {
     const nowMs = this.#clock.wallMs()
-    this.#scheduler.forEach(this.#byId.keys(), (id) => this.#retime(id))
+    this.#scheduler.forEach(this.#byId.keys(), (id) => this.#endIfOver(id))
     const isInForce = (record: Revocation): boolean => (this.endOf(record) ?? Infinity) > nowMs
     for (const record of this.#ended.take(isInForce)) {
       this.#insert(record, !this.#journal.knows(record.id))
@@ -382,7 +408,7 @@ export class RevocationTable {
       const record: Revocation = { ...old, id: this.#takeId() }
       records.push(record)
       if (!kept) {
-        this.#ended.add(record)
+        this.#ended.add(record, this.#clock.wallMs())
         continue
       }
       this.#file({ ...kept, record, isOwn: true })
@@ -448,7 +474,7 @@ export class RevocationTable {
   }
 
   #remember(ended: Revocation): void {
-    this.#ended.add(ended)
+    this.#ended.add(ended, this.#clock.wallMs())
     this.settling.ended(ended, this.endOf(ended) ?? 0, this.#clock.wallMs())
     if (this.settling.endedCount > 0) this.#expiry.schedule()
   }
@@ -462,6 +488,7 @@ export class RevocationTable {
 
   #insert(record: Revocation, isOwn: boolean, endsAtMs = this.endOf(record) ?? Infinity): void {
     if (this.subjects.isAbsorbed(record)) return this.onAbsorbed(record.id)
+    this.watch.noteRecord(record)
     let untilMs = this.#untilMs(endsAtMs)
     for (const { id } of this.subjects.absorbedBy(record)) {
       // The wall clock may have been set forward since that record was added.
@@ -501,16 +528,18 @@ export class RevocationTable {
   #look(): void {
     if (this.#ending?.isDone === false || !this.#isClockSet()) return
     this.settling.dropEnded(this.#clock.wallMs())
-    this.#ending = this.#scheduler.forEach(this.#due(), (id) => {
-      // {@link followTerms} may not have reached this record yet.
-      const kept = this.#retime(id)
-      if (!kept || kept.untilMs > this.#clock.monotonicMs() || kept.endsAtMs > this.#clock.wallMs())
-        return
-      this.lift(id)
-      this.#remember(kept.record)
-      this.onExpired(kept.record)
-    })
+    this.shortenIfFull()
+    this.#ending = this.#scheduler.forEach(this.#due(), (id) => this.#endIfOver(id))
     if (this.#nextLookMs() === undefined) this.#expiry.cancel()
+  }
+
+  #endIfOver(id: number): void {
+    const kept = this.#retime(id)
+    if (!kept || !this.#isClockSet()) return
+    if (kept.untilMs > this.#clock.monotonicMs() || kept.endsAtMs > this.#clock.wallMs()) return
+    this.lift(id)
+    this.#remember(kept.record)
+    this.onExpired(kept.record)
   }
 
   /** The ids of the records that have ended by the wall clock. */

@@ -24,7 +24,7 @@ const TOKEN = 'token'
  * RESP3 pushes that tell a session about its token. Times are whole milliseconds.
  *
  * `accepted <user> <ms left>`, `expiring <ms left>`, `expired <grace ms>`, `revoked <channel or empty> <message>`,
- * `recheck`, `outdated`, `granted`, `limits <bytes> <arguments>`, `try <runs> <default roles>`.
+ * `recheck`, `outdated`, `removed`, `granted`, `limits <bytes> <arguments>`, `try <runs> <default roles>`.
  */
 export const tokenPushes = {
   /** @param user Byte string. */
@@ -44,6 +44,8 @@ export const tokenPushes = {
   recheck: (): Buffer => encodePush(3, [TOKEN, 'recheck']),
   /** A recheck has taken a channel from the token, and a new one may have it. */
   outdated: (): Buffer => encodePush(3, [TOKEN, 'outdated']),
+  /** A removal has taken a channel from the token. An extension of the token cannot regain it. */
+  removed: (): Buffer => encodePush(3, [TOKEN, 'removed']),
   /** The session may do more than before: what was denied may be tried again. */
   granted: (): Buffer => encodePush(3, [TOKEN, 'granted']),
 }

@@ -95,6 +95,7 @@ export class TokenSessions {
     session.expiry = this.#wheel.add(life, session, random())
     this.#sessions.set(client, session)
     this.#index.add(client, grant)
+    this.revocations.watch.noteLogin(grant)
     clients.setIdentity(client, authenticator.grants.identityOf(grant))
     const overlay = new TokenOverlay(grant, this.revocations.channels)
     registry.regroup(client, () => (client.overlay = overlay))
@@ -113,6 +114,7 @@ export class TokenSessions {
       tell(client, tokenPushes.accepted(grant.userName, life.expiresAtMs - clock.wallMs()))
     }
     this.#notifyIfOutdated(client, session)
+    this.#notifyOfRemoval(client)
     return pushes
   }
 
@@ -140,6 +142,7 @@ export class TokenSessions {
   #settle(client: Client): void {
     const session = this.#sessions.get(client)
     if (!session || client.closed) return
+    this.#notifyOfRemoval(client)
     // Clients up to 0.4.0 know only this request to refresh.
     if (this.#notifyIfOutdated(client, session))
       session.expiring(session.grant.expiresAtMs - this.#parts.clock.wallMs())
@@ -147,6 +150,17 @@ export class TokenSessions {
     const life = this.#lifeOf(session.grant, session)
     session.expiry?.remove()
     session.expiry = this.#wheel.add(life, session, this.#parts.random())
+  }
+
+  /** Takes `PING respcast-recheck`. */
+  followRechecks(client: Client): void {
+    client.followsRechecks = true
+    this.#notifyOfRemoval(client)
+  }
+
+  #notifyOfRemoval(client: Client): void {
+    const grant = client.followsRechecks ? this.grantOf(client) : undefined
+    if (grant && this.revocations.settling.hasRemoval(grant)) tell(client, tokenPushes.removed())
   }
 
   #notifyIfOutdated(client: Client, session: Session): boolean {

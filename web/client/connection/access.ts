@@ -107,6 +107,10 @@ export class Access {
       mode: settings,
       guest: environment.tabValue?.(`respcast guest ${parts.url}`),
       channels: () => this.#names.map((own, rank) => own.concat(this.#shared.names[rank] ?? [])),
+      regains: (answer) =>
+        this.#demands.some(
+          ({ name, right, deniedBy }) => deniedBy !== undefined && answer.mayGrant(name, right),
+        ),
       switched: parts.switched,
     })
     this.policy = settings.Policy && new settings.Policy(this.tokens, settings)

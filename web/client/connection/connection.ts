@@ -4,6 +4,7 @@ import {
   closeNamed,
   parseCloseReason,
 } from '../../../shared/protocol/close-codes.ts'
+import { RECHECK_PING } from '../../../shared/protocol/recheck-ping.ts'
 import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { fitsSubprotocol, offerSubprotocols } from '../../../shared/protocol/subprotocol.ts'
 import type { ClientTimer, Environment, OpenSocket, Trace } from '../environment.ts'
@@ -168,6 +169,7 @@ export class Connection {
     this.#restartWaits = undefined
     this.#refusedTokens = 0
     this.#arm(this.#settings.reconnect?.resetAfterMs ?? 10_000, () => this.#resetBackoff())
+    if (this.#settings.renewsForChannels) link.request(['PING', RECHECK_PING], () => undefined)
     this.#enter({ status: 'online' })
     this.access.connected()
     void this.#listener.online()

@@ -28,6 +28,8 @@ interface SourceParts {
   readonly guest: TabValue | undefined
   /** The wanted channels, in lists from the most to the least important. */
   channels(): string[][]
+  /** Reports whether an answer grants a wanted channel that the server has denied. */
+  regains(answer: TokenAnswer): boolean
   /** A token has another subject than the one before it. */
   switched(): void
 }
@@ -62,6 +64,8 @@ export class TokenSource {
     answer: this.#answer,
   }
   #pending: Promise<string> | undefined
+  /** The server has said that `removeMember` took a channel from the connection's token. */
+  #hasRemoval = false
   #lastMark = 0
   #adopted: TokenAnswer | undefined
   #abort: ((error: Error) => void) | undefined
@@ -179,9 +183,14 @@ export class TokenSource {
 
   /** Takes the server's notice for a login. */
   accepted(expiresAtMs: number): void {
-    this.isOutdated = this.isUnannounced = false
+    this.isOutdated = this.isUnannounced = this.#hasRemoval = false
     this.#switchAt = undefined
     this.#held.expiresAtMs = expiresAtMs
+  }
+
+  /** Takes the notice `removed`. */
+  removed(): void {
+    this.#hasRemoval = true
   }
 
   /** Replaces the token by one that the application provides. */
@@ -236,24 +245,29 @@ export class TokenSource {
     if (before !== undefined && before !== subject) this.#parts.switched()
   }
 
-  #fresh(reason: TokenReason, scope: Scope): Promise<string> {
+  /** @param extension The route's last answer. It is used unless a new token brings a channel back. */
+  #fresh(reason: TokenReason, scope: Scope, extension?: TokenAnswer): Promise<string> {
     const base = this.#held
-    const request = (this.#request = this.#requestFor(scope))
+    const request = (this.#request = this.#requestFor(scope, !extension))
     const pending: Promise<string> = this.#fetch(reason, request)
-      .then((token) => {
+      .then((fetched) => {
         // `close` disowns a call: its outcome must not touch the next one.
-        if (this.#pending !== pending) return token
-        const answer = new TokenAnswer(token, decisionsOf(request, token, base.answer))
+        if (this.#pending !== pending) return fetched
+        const given = new TokenAnswer(fetched, decisionsOf(request, fetched, base.answer))
+        const isExtension = given.issued < given.number
         // An extension ends with its base.
-        if (answer.issued < answer.number && base.token === undefined)
-          return this.#fresh(this.#reason, true)
-        if (reason !== 'requested') this.#checkUser(token, answer)
-        if (
-          this.#parts.mode.renewsForChannels &&
-          this.keepMs > 0 &&
-          answer.isWorseThan(base.answer)
-        )
+        if (isExtension && base.token === undefined) return this.#fresh(this.#reason, true)
+        if (reason !== 'requested') this.#checkUser(fetched, given)
+        // The route has copied a channel whose check failed, and with it the issue time that another channel's cutoff covers.
+        const isCovered = isExtension && (this.isOutdated || this.#hasRemoval)
+        if (isCovered && scope === true && this.#parts.regains(given))
+          return this.#fresh(reason, true, given)
+        const keeps = !extension && this.#parts.mode.renewsForChannels && this.keepMs > 0
+        if (keeps && given.isWorseThan(base.answer))
           throw replyError('TRYAGAIN the token route could not check the channels')
+        const answer =
+          extension && base.token !== undefined && !this.#parts.regains(given) ? extension : given
+        const { token = fetched } = answer
         this.#hold(token, answer)
         return token
       })
@@ -263,14 +277,14 @@ export class TokenSource {
     return (this.#pending = pending)
   }
 
-  #requestFor(scope: Scope): TokenRequest {
+  #requestFor(scope: Scope, mayExtend: boolean): TokenRequest {
     const { token, answer, isSpent } = this.#held
     const channels = this.wanted()
     const request = { number: this.mark(), channels }
     if (!this.#parts.mode.renewsForChannels) return request
     const guest = (this.#guest ??= this.#parts.guest?.get())
     const whole = { ...request, ...(guest && { guest }) }
-    if (!token || !answer.status.extend || isSpent || this.keepMs <= 0) return whole
+    if (!token || !mayExtend || !answer.status.extend || isSpent || this.keepMs <= 0) return whole
     if (scope === true) return { ...whole, token, check: true }
     // Only the route knows what the token of an unknown request lacks.
     if (answer.number === 0) return { ...whole, token }

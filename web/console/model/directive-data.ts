@@ -140,6 +140,7 @@ export const EFFECTIVE: readonly Row[] = [
   ["allow-public-allchannels","yes, no","no","live","Allow acl-pubsub-default allchannels with a public WebSocket listener."],
   ["token-log-file","text","token.log","start","Revocation log, in dir."],
   ["token-merge-revocations","yes, no","no","live","Merge a user's earlier sign-outs and removals, so that repeats do not accumulate. Merged ones cannot be undone separately."],
+  ["token-merge-channel-rechecks","yes, no","no","live","Merge the earlier rechecks of a channel in the same way."],
   ["token-audit-file","text","token-audit.log","start","Audit log of who revoked what and why, in dir. The logs of other administrative commands are beside it."],
   ["token-audit-to-log","yes, no","no","live","Also write revocations to the server's log, like other administrative commands."],
   ["token-audit-max","memory, 4096..2^63-1","64mb","live","Size at which each audit log is rotated."],
