@@ -292,6 +292,38 @@ export const PEER_LINES = {
 /** One of {@link PEER_LINES}. */
 type PeerLineName = keyof typeof PEER_LINES
 
+/** Warnings that the traffic exceeds the rate that a limit sustains, so that something is lost early. */
+export const LOSS_LINES = {
+  history: {
+    text: 'history evicted before its age: history-max-memory is full, and a channel lasts only keptSeconds after its last message. Raise it, or lower the limits of the rules',
+    directives: ['history-max-memory'],
+  },
+  publishIds: {
+    text: 'publish ids evicted early: a retry after keptSeconds is delivered again. Raise publish-max-ids and publish-max-ids-per-user to the ids per second times http-idempotency-window',
+    directives: ['publish-max-ids', 'publish-max-ids-per-user'],
+  },
+  audit: {
+    text: 'audit entries deleted within a day: after its rotation, the log covers only keptSeconds. Raise token-audit-max, or ship the file elsewhere',
+    directives: ['token-audit-max'],
+  },
+  graces: {
+    text: 'members leave after keptSeconds instead of presence-grace: too many are in their grace period. Lower presence-grace, or add gateways',
+    directives: ['presence-grace'],
+  },
+  sessionEvents: {
+    text: 'session events dropped: upstream-max-in-flight is reached. Raise it, or reduce the load on the upstream',
+    directives: ['upstream-max-in-flight'],
+  },
+} as const satisfies Record<string, Omit<PeerLine, 'level'>>
+
+/** Such a loss lasts as long as the traffic, so its warning is repeated only this often. */
+const LOSS_REPEAT_MS = 3_600_000
+
+/** An age as the field `keptSeconds` of {@link LOSS_LINES}, to a tenth of a second. */
+export function keptSecondsOf(ageMs: number): number {
+  return Math.max(0, Math.round(ageMs / 100) / 10)
+}
+
 /** The fields of a line that a peer causes. */
 export type PeerFields = Readonly<Record<string, string | number | undefined>>
 
@@ -323,6 +355,8 @@ export class PeerLog {
   readonly #log: LineLog
   readonly #clock: Clock
   readonly #periods = new Map<PeerLineName, Period>()
+  /** By the name and subject of a loss: the monotonic time from which it is logged again. */
+  readonly #lossDueMs = new Map<string, number>()
 
   constructor(log: LineLog, clock: Clock) {
     this.#log = log
@@ -341,6 +375,19 @@ export class PeerLog {
       const restMs = period.startMs + period.lengthMs - this.#clock.monotonicMs()
       this.#clock.after(restMs, () => this.#end(name, period))
     }
+  }
+
+  /**
+   * Writes one of {@link LOSS_LINES}, at most once an hour.
+   *
+   * @param subject Each is throttled separately. It must not come from a client.
+   */
+  warnOfLoss(name: keyof typeof LOSS_LINES, fields: () => PeerFields, subject = ''): void {
+    const nowMs = this.#clock.monotonicMs()
+    if (nowMs < (this.#lossDueMs.get(name + subject) ?? -Infinity)) return
+    this.#lossDueMs.set(name + subject, nowMs + LOSS_REPEAT_MS)
+    const { text, directives } = LOSS_LINES[name]
+    this.#log.warn({ ...shownFields(fields()), directives }, text)
   }
 
   /** Says what was left out until now: the server stops. */

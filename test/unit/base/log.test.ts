@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { PEER_LINES, PeerLog, setLogLevel, shown } from '../../../server/base/log.ts'
+import { LOSS_LINES, PEER_LINES, PeerLog, setLogLevel, shown } from '../../../server/base/log.ts'
 import { utf8Length } from '../../../shared/base/bytes.ts'
 import { FakeClock } from '../../support/core/fake-clock.ts'
 import { recordedLog } from '../../support/core/recorded-log.ts'
@@ -64,6 +64,20 @@ function opened() {
       .map(({ i, leftOut, seconds }) => i ?? `${String(leftOut)} in ${String(seconds)} s`)
   return { log, lines, clock, peerLog, write, look }
 }
+
+test('a loss is logged once an hour for each subject', () => {
+  const { lines, clock, peerLog } = opened()
+  for (const afterMs of [0, 3_599_999, 1]) {
+    clock.advance(afterMs)
+    for (const path of 'aab') peerLog.warnOfLoss('audit', () => ({ path, afterMs }), path)
+  }
+  const { text: msg, directives } = LOSS_LINES.audit
+  expect(lines).toMatchObject(
+    [0, 1].flatMap((afterMs) =>
+      ['a', 'b'].map((path) => ({ level: 'warn', msg, directives, path, afterMs })),
+    ),
+  )
+})
 
 const TEN = [0, 1, 2, 3, 4, 5, 6, 7, 8, 9]
 
