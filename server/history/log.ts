@@ -29,6 +29,8 @@ export class HistoryLog {
   jumps: readonly Jump[] = []
   /** The floor of such a channel stays exact. Meant for few channels, because each is checked again and again. */
   isInUse: (channel: string) => boolean = () => false
+  /** Receives each channel that is dropped for memory. */
+  onEviction: ((tail: Tail) => void) | undefined
   readonly #clock: Pick<Clock, 'monotonicMs'>
   readonly #maxBytes: number
   readonly #evicted: ((channel: string) => void) | undefined
@@ -203,6 +205,7 @@ export class HistoryLog {
       if (tail === undefined) return
       this.#forget(tail)
       this.evictions++
+      this.onEviction?.(tail)
       this.#evicted?.(tail.channel)
     }
   }

@@ -9,7 +9,7 @@ import type { Settings } from '../config/settings.ts'
 import { byteStringOf } from '../delivery/segment.ts'
 import type { Message } from '../pubsub/registry.ts'
 import { expireEverySecond, HistoryLog } from './log.ts'
-import { HistoryRules, logTooLarge } from './rules.ts'
+import { HistoryRules, logEvicted, logTooLarge } from './rules.ts'
 import type { ChannelPage, HistoryStore, StoreListener } from './store.ts'
 import type { Recorded } from './tail.ts'
 
@@ -47,9 +47,12 @@ export class MemoryHistoryStore implements HistoryStore {
 
   start(): void {
     if (this.rules.all.length === 0) return
-    const { clock, scheduler } = this.#parts
+    const { clock, peerLog, scheduler } = this.#parts
     // A follower's position advances with the head, but that of a blocked XREAD does not.
     this.log.isInUse = (channel) => this.#retained.has(channel)
+    this.log.onEviction = ({ newest, rule }) => {
+      if (newest) logEvicted(peerLog, rule, clock.monotonicMs() - newest.atMs)
+    }
     this.#timer = expireEverySecond(clock, scheduler, () => this.log)
   }
 

@@ -1,7 +1,7 @@
 import { fromByteString } from '../base/byte-string.ts'
 import type { PeerLog } from '../base/log.ts'
 import { compileGlob, type Glob } from '../../shared/base/glob.ts'
-import { shown } from '../base/log.ts'
+import { keptSecondsOf, shown } from '../base/log.ts'
 import { readHistoryRule, type HistoryRule } from '../config/history-rules.ts'
 import type { Settings } from '../config/settings.ts'
 import type { ErrorLine } from '../resp/reply-writer.ts'
@@ -46,5 +46,15 @@ export function logTooLarge(log: PeerLog, rule: HistoryRule, payloadBytes: numbe
     rule: fromByteString(rule.pattern),
     limit: rule.bytes,
     payloadBytes,
+  }))
+}
+
+/** Logs a channel that was evicted for memory, unless its messages had expired. @param idleMs The age of its newest message. */
+export function logEvicted(log: PeerLog, rule: HistoryRule, idleMs: number): void {
+  if (idleMs >= rule.ageMs) return
+  log.warnOfLoss('history', () => ({
+    rule: fromByteString(rule.pattern),
+    keptSeconds: keptSecondsOf(idleMs),
+    ageSeconds: rule.ageMs / 1000,
   }))
 }

@@ -7,7 +7,7 @@ import { type DataLink, runScript } from '../../upstream/data-link.ts'
 import { byteStringOf, type Payload } from '../../delivery/segment.ts'
 import { RESERVED_PREFIX } from '../../upstream/names.ts'
 import { numbersOf } from '../../upstream/replies.ts'
-import { logTooLarge } from '../rules.ts'
+import { logEvicted, logTooLarge } from '../rules.ts'
 import { entryBody } from './codec.ts'
 import { SenderNotes } from './sender-notes.ts'
 import type { RecorderState } from './members.ts'
@@ -218,6 +218,10 @@ export class Recorder {
       written,
       link: this.#link,
       limits,
+      evicted: (ruleIndex: number, idleMs: number) => {
+        const rule = policy().rules.all[ruleIndex]
+        if (rule) logEvicted(this.#parts.peerLog, rule, idleMs)
+      },
       outdated: () => this.#reindexer.start(policy()),
       ended: () => this.#join(),
       hole: (head: Position) => this.#bridge(head),

@@ -70,6 +70,15 @@ local function trim(channel, tail)
   return true
 end
 
+-- The rule of one channel that evict has removed, and the age of its newest message in ms.
+local evictedRule, evictedIdleMs
+local function sampleEviction(channel, tail)
+  -- A key of the wrong type must not fail the eviction that removes it.
+  local entry = redis.pcall('LINDEX', lists .. channel, '-1')
+  local atMs = type(entry) == 'string' and match(entry, '^%d+ %d+ (%d+)')
+  if atMs then evictedRule, evictedIdleMs = tail.rule, now - atMs end
+end
+
 -- By fair shares, or the least recently written if there are no accounts. Returns true if work is left.
 local function evict()
   -- No kept message is evicted for an orphan, or unfairly because the accounts are incomplete. Both pass within a few calls.
@@ -92,6 +101,7 @@ local function evict()
       local tail = line and tailOf(line)
       isTrimmed = tail and trim(channel, tail)
       if isTrimmed then break end
+      if tail and not evictedRule then sampleEviction(channel, tail) end
       forget(channel, tail, isEarly)
     end
     isTaken[channel] = true

@@ -141,7 +141,7 @@ export const ALWAYS = `#!lua flags=allow-oom${OPENING}`
  * ARGV: as {@link LIMITS}, the number of the first message, then for each its channel, its rule, and `<length of the sender> <sender><payload>`
  * or nothing if it is too large to keep.
  *
- * @returns Epoch, head, messages written.
+ * @returns Epoch, head, messages written. If it has evicted, then the rule of one such channel and the age of its newest message in ms.
  */
 export const APPEND = scriptOf(`#!lua${OPENING}${TAILS}${LIMITS}${FLOORS}${REMOVAL}
 local from = rest + 1 + 3 * (head + 1 - ARGV[rest])
@@ -216,7 +216,7 @@ if isTallied then rank(channels, tails) end
 evict()
 saveShares()
 call('HSET', state, 'broken', '0', 'memory', math.max(memory, 0))
-return {live, head, count}
+return {live, head, count, evictedRule, evictedIdleMs}
 `)
 
 /** The last item of the reply of {@link SWEEP}. */

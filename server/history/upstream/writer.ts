@@ -30,6 +30,8 @@ export interface WriterParts {
   /** The policy's limits, as script arguments. */
   readonly limits: () => readonly string[]
   readonly written: (count: number) => void
+  /** A write has evicted a channel of the rule with this index. @param idleMs The age of its newest message. */
+  readonly evicted: (ruleIndex: number, idleMs: number) => void
   /** The stored channels are assigned to other rules than those in effect. */
   readonly outdated: () => void
   /** The epoch has ended, so the numbers mean nothing any more. */
@@ -149,7 +151,7 @@ export class Writer {
   }
 
   #append(first: number, messages: readonly string[]): void {
-    const { link, limits, written } = this.#parts
+    const { link, limits, written, evicted } = this.#parts
     this.#calls++
     const args = (): string[] => [`${this.epoch}`, ...limits(), `${first}`].concat(messages)
     runScript(link, APPEND, args, (reply) => {
@@ -162,8 +164,9 @@ export class Writer {
         return
       }
       this.#rejectedSinceMs = undefined
-      const [epoch = 0, head = 0, count = 0] = numbersOf(reply)
+      const [epoch = 0, head = 0, count = 0, evictedRule, idleMs = 0] = numbersOf(reply)
       written(count)
+      if (evictedRule !== undefined) evicted(evictedRule, idleMs)
       if (!this.#reached(epoch, head)) return
       if (count > 0) this.isWriting = true
       else if (messages.length > 0) this.#standBy()

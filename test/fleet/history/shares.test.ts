@@ -127,3 +127,23 @@ test.each([
   await eventually(() => field('broken')).toBe('0')
   expect((await field('epoch')) !== epoch).toBe(isNew)
 })
+
+test('a recorder warns how long an evicted channel lasted', async () => {
+  const { gateway, upstream, publish } = await fleetOf(2_000, 'age', '100000')
+  const warnings = () => gateway.warnings(/^history evicted before its age/)
+  await publish(names('user:', 3))
+  expect(warnings()).toEqual([])
+  // Makes the message of the first channel 10,000 s older.
+  const list = `${STATE}:l:user:0`
+  const [epoch, number, atMs, ...rest] = textOf(await upstream.ask('LINDEX', list, '0')).split(' ')
+  await upstream.ask(
+    'LSET',
+    list,
+    '0',
+    [epoch, number, Number(atMs) - 10_000_000, ...rest].join(' '),
+  )
+  await publish(['user:3', 'user:4'])
+  await eventually(warnings).toMatchObject([
+    { rule: 'user:*', keptSeconds: expect.closeTo(10_000, -3), ageSeconds: 100_000 },
+  ])
+})
