@@ -28,7 +28,10 @@ export interface SavedId extends Pick<Once, 'user' | 'id'>, Pick<Used, 'digest' 
   readonly counts: readonly (number | undefined)[]
 }
 
-type NewId = Pick<Once, 'user' | 'id' | 'isGuest' | 'digest' | 'nowMs' | 'limits' | 'evicted'>
+type NewId = Pick<
+  Once,
+  'user' | 'id' | 'isGuest' | 'digest' | 'nowMs' | 'limits' | 'evicted' | 'lostMs'
+>
 
 /** The ids of one user, oldest first. */
 type Ids = IdList<Used>
@@ -173,7 +176,10 @@ export class MemoryIds {
   #evict(ids: Ids, once: NewId): void {
     const { oldest } = ids
     if (oldest === undefined) return
-    if (oldest.endsMs > once.nowMs) once.evicted++
+    if (oldest.endsMs > once.nowMs) {
+      once.evicted++
+      once.lostMs = Math.max(once.lostMs ?? 0, oldest.endsMs - once.nowMs)
+    }
     this.#delete(ids, oldest.id)
   }
 

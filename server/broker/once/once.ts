@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto'
+import { keptSecondsOf, type PeerLog } from '../../base/log.ts'
 import type { Settings } from '../../config/settings.ts'
 import type { PublishAnswer } from '../answer.ts'
 
@@ -22,6 +23,9 @@ export const NEARLY_FULL = 0.9
 /** Twice the default timeout of `respcast/backend`. A busy backend uses up `publish-max-ids-per-user` before its first retry. */
 const BACKEND_KEPT_MS = 10_000
 
+/** Evicted ids that lasted this part of their window cause no warning: most retries come sooner, and a modest backend reaches its own limit. */
+const ENOUGH_PART = 0.2
+
 export interface IdLimits {
   readonly windowMs: number
   readonly maxIds: number
@@ -30,7 +34,7 @@ export interface IdLimits {
   readonly keptMs?: number
 }
 
-/** A publish with an id. The store sets the last three fields before it answers. */
+/** A publish with an id. The store sets the last four fields before it answers. */
 export interface Once {
   /** Byte strings. */
   readonly user: string
@@ -51,6 +55,8 @@ export interface Once {
   isRepeat: boolean
   /** Ids that were evicted for it before their window ended. */
   evicted: number
+  /** The most that was left of such an id's window. */
+  lostMs?: number | undefined
   /** In a nearly full store, the most ids that any user has, or for a guest those of all guests. Further ones would evict that user's own. */
   share?: number | undefined
 }
@@ -62,6 +68,17 @@ export function idLimitsOf(settings: Settings, isBackend = false): IdLimits {
     maxIdsPerUser: settings.integer('publish-max-ids-per-user'),
     keptMs: isBackend ? BACKEND_KEPT_MS : 0,
   }
+}
+
+/** Warns if an answered publish has evicted ids long before their window ended. */
+export function logEvictedIds(log: PeerLog, { limits, lostMs }: Once): void {
+  if (lostMs === undefined) return
+  const keptMs = limits.windowMs - lostMs
+  if (keptMs >= limits.windowMs * ENOUGH_PART) return
+  log.warnOfLoss('publishIds', () => ({
+    keptSeconds: keptSecondsOf(keptMs),
+    windowSeconds: limits.windowMs / 1000,
+  }))
 }
 
 /** 144 bits of SHA-256 over the parts and their lengths. Strings are byte strings. */

@@ -94,6 +94,7 @@ export class OnceBatch {
     // The first new message reports the evictions of all.
     const first = this.#pending[items.findIndex((item) => typeof item === 'number')]
     if (first) first.once.evicted = Number(items[this.#pending.length] ?? 0)
+    if (first?.once.evicted) first.once.lostMs = Number(items[this.#pending.length + 2])
     const share = items[this.#pending.length + 1]
     for (const [at, { once, done }] of this.#pending.entries()) {
       if (typeof share === 'number') once.share = share

@@ -36,7 +36,7 @@ end`
 
 /** Removes ids. Each function leaves the hash consistent. Needs {@link OPENING}, `user` and `window`. */
 const STORE = `local total, head, tail, largest = (stored[2] or 0) + 0, (stored[3] or 0) + 0, (stored[4] or 0) + 0, stored[5] or user
-local evicted, ranges = 0, {}
+local evicted, lostMs, ranges = 0, 0, {}
 -- The slots of a user. Pass its field if that has been read.
 local function rangeOf(owner, text)
   if not ranges[owner] then
@@ -68,6 +68,7 @@ local function dropOldest(range, count, untilTime)
       doomed[#doomed + 1], dropped = slots[at], dropped + 1
       if endsAt > now then
         doomed[#doomed + 1], evicted = id, evicted + 1
+        if endsAt - now > lostMs then lostMs = endsAt - now end
       else
         expired[#expired + 1], expiredEnds[#expired + 1] = id, ends
       end
@@ -174,7 +175,7 @@ end`
  * index, action, channel, payload, and its note or nothing. The action is `check`, `drop`, or a number to add to the receiver count.
  *
  * @returns For each message its receiver count, an error, or a list: one of {@link UNPUBLISHED}, and the first count of a repeat. Then the number
- *   of evicted ids and `Once.share`, if any id is new.
+ *   of evicted ids, `Once.share` or nil, and `Once.lostMs`, if any id is new.
  */
 export const PUBLISH_ONCE = scriptOf(`#!lua flags=allow-oom
 local ARGV, user, window, count = ARGV, ARGV[1], ARGV[2] + 0, (#ARGV - 6) / 7
@@ -243,7 +244,7 @@ expire(steps)
 dropOldest(own, min(own.size - ARGV[4], steps), kept > 0 and now + window - kept)
 shrink(limit, steps)
 saveLargest()
-reply[count + 1] = evicted
+reply[count + 1], reply[count + 2], reply[count + 3] = evicted, false, lostMs
 if total >= limit * ${NEARLY_FULL} then reply[count + 2] = (user == '${GUESTS_DIGEST}' and own or rangeOf(largest)).size end
 return reply
 `)

@@ -8,7 +8,7 @@ import type { ReplyWriter } from '../../resp/reply-writer.ts'
 import type { Request } from '../../resp/request.ts'
 import { NOT_PUBLISHED } from '../../broker/answer.ts'
 import type { PublishAnswer } from '../../broker/broker.ts'
-import { digestOf, idLimitsOf, type Once } from '../../broker/once/once.ts'
+import { digestOf, idLimitsOf, logEvictedIds, type Once } from '../../broker/once/once.ts'
 import type { CommandContext, Handler, Services } from '../context.ts'
 import { pipelineStep } from '../guards/pipeline.ts'
 import type { Command } from '../table.ts'
@@ -141,6 +141,7 @@ function onceOf({ client, server }: Sender, request: Request, instead: Once['ins
     nowMs: server.clock.monotonicMs(),
     isRepeat: false,
     evicted: 0,
+    lostMs: undefined,
   }
 }
 
@@ -170,6 +171,7 @@ export const xpublish: Handler = (context, request) => {
     if (own) own.isRepeat = once.isRepeat
     counters.publishRepeats += Number(once.isRepeat)
     counters.publishIdsEvicted += once.evicted
+    logEvictedIds(server.peerLog, once)
   }
   const later = new LaterAnswer(context, message.payload.length, isNew)
   const answer = broker.publishOnce(message, once, (answered) => {

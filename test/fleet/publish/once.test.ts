@@ -1,6 +1,7 @@
 /** XPUBLISH and Idempotency-Key across gateways. */
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { PUBLISH_DENIED } from '../../../server/broker/broker.ts'
+import { digestOf } from '../../../server/broker/once/once.ts'
 import { keySlot } from '../../../server/base/key-slot.ts'
 import { callerAt, gatewayOn, type Caller } from '../../support/upstream/gateway-on.ts'
 import { HttpClient } from '../../support/wire/http-client.ts'
@@ -306,6 +307,26 @@ describe('the upstream', () => {
     await native.ask('PING')
     expect(native.pushes('message').map((push) => push[2])).toEqual(['1', '2', '3', 'other'])
   })
+
+  test.each(['publish-max-ids', 'publish-max-ids-per-user'])(
+    'reports how long ids last at %s',
+    async (limit) => {
+      const fleet = await RealFleet.start()
+      const directives = { [limit]: '2', 'http-idempotency-window': '100000' }
+      const gateway = await fleet.add('a', { directives })
+      const warnings = () => gateway.warnings(/^publish ids evicted early/)
+      await gateway.ask('XPUBLISH 1 chat a', 'XPUBLISH 2 chat a')
+      expect(warnings()).toEqual([])
+      // Makes the first id 10,000 s older.
+      const slot = `s${digestOf(['default'])}0`
+      const [endsMs, id] = textOf(await fleet.upstream.ask('HGET', IDS, slot)).split(' ')
+      await fleet.upstream.ask('HSET', IDS, slot, `${Number(endsMs) - 10_000_000} ${id}`)
+      for (const next of [3, 4]) await gateway.ask(`XPUBLISH ${next} chat a`)
+      expect(warnings()).toMatchObject([
+        { keptSeconds: expect.closeTo(10_000, -3), windowSeconds: 100_000 },
+      ])
+    },
+  )
 
   test('keeps ids of an unknown format, and publishes nothing', async () => {
     const { upstream, atA, delivered } = await bedOn(startStandalone())

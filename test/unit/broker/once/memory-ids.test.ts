@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest'
+import { LOSS_LINES } from '../../../../server/base/log.ts'
 import { NOT_PUBLISHED, UNKNOWN, type PublishAnswer } from '../../../../server/broker/answer.ts'
 import { MemoryIds } from '../../../../server/broker/once/memory-ids.ts'
 import { KEY_REUSED, type Once } from '../../../../server/broker/once/once.ts'
+import { recordedLog } from '../../../support/core/recorded-log.ts'
+import { TestCore } from '../../../support/core/test-core.ts'
 
 const LIMITS = { windowMs: 1_000, maxIds: 100, maxIdsPerUser: 60 }
 
@@ -130,3 +133,24 @@ test.each([true, false])("a guest's id outlasts a snapshot, saved as a guest's: 
   after.ids.restore([...before.ids.saved()], LIMITS, 0)
   expect(after.send({ isGuest: true })).toBe('repeat 1')
 })
+
+test.each([
+  { limit: 'publish-max-ids', everyMs: 1_000, kept: [3] },
+  { limit: 'publish-max-ids-per-user', everyMs: 19_000, kept: [57] },
+  { limit: 'publish-max-ids-per-user', everyMs: 20_000, kept: [] },
+])(
+  'an id every $everyMs ms at $limit warns that ids last $kept seconds',
+  ({ limit, everyMs, kept }) => {
+    const { log, lines } = recordedLog()
+    const core = new TestCore({ [limit]: '3' }, log)
+    const publisher = core.connect()
+    for (let id = 0; id < 10; id++) {
+      core.clock.advance(everyMs)
+      publisher.send('XPUBLISH', `${id}`, 'chat', 'a')
+    }
+    expect(core.counters.publishIdsEvicted).toBe(7)
+    expect(lines.filter(({ msg }) => msg === LOSS_LINES.publishIds.text)).toMatchObject(
+      kept.map((keptSeconds) => ({ keptSeconds, windowSeconds: 300 })),
+    )
+  },
+)
