@@ -4,6 +4,7 @@ import type { FileHandle } from 'node:fs/promises'
 import { extname } from 'node:path'
 import type { Clock, Timer } from '../base/clock.ts'
 import { RespcastError } from '../base/errors.ts'
+import { keptSecondsOf, type PeerLog } from '../base/log.ts'
 import { syncFile, syncFolderOf } from '../storage/files.ts'
 import { linesWith } from './search.ts'
 
@@ -42,6 +43,9 @@ const RETRY_MS = 5_000
 /** Bytes of the file that are read for them at start. */
 const RECENT_BYTES = 524_288
 
+/** A rotation that deletes younger entries causes a warning. */
+const EXPECTED_KEPT_MS = 86_400_000
+
 /**
  * An audit log: JSON lines in a file. A full file is renamed to `<path>.1` and replaces the one
  * before it, so that two of them are kept. Entries that come during a write go with the next one, and share its fsync.
@@ -69,6 +73,7 @@ export class AuditFile<Entry extends Dated> {
   #isTorn = false
   #isClosed = false
   readonly #files: AuditFiles
+  #log: PeerLog | undefined
 
   constructor(
     options: AuditOptions,
@@ -87,6 +92,11 @@ export class AuditFile<Entry extends Dated> {
   /** The problem that `/readyz` reports; undefined if there is none. */
   get problem(): string | undefined {
     return this.#unsupported?.message ?? this.#problem
+  }
+
+  /** Sets the log that is warned when a rotation deletes recent entries. */
+  warnTo(log: PeerLog): void {
+    this.#log = log
   }
 
   /**
@@ -263,8 +273,18 @@ export class AuditFile<Entry extends Dated> {
       // Node.js 26 ends the process when it collects an open handle.
       await handle?.close()
     }
+    // Read from the file, because it may be from before a restart, or a log shipper may have taken it.
+    const replaced = await readTail(`${this.#path}.1`).catch(() => '')
     await this.#files.rename(this.#path, `${this.#path}.1`)
     this.#isTorn = false
+    this.#noteDeleted(this.#entriesOf(recordsOf(replaced)).at(-1))
+  }
+
+  #noteDeleted(newest: Entry | undefined): void {
+    const keptMs = newest ? this.#clock.wallMs() - newest.atMs : Infinity
+    if (keptMs >= EXPECTED_KEPT_MS) return
+    const path = this.#path
+    this.#log?.warnOfLoss('audit', () => ({ path, keptSeconds: keptSecondsOf(keptMs) }), path)
   }
 
   /** Opens the file. A new one is in its folder for good before anything is said to be in it. */

@@ -1,6 +1,7 @@
-import { readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
+import { LOSS_LINES } from '../../../../server/base/log.ts'
 import { sampleOf } from '../../../integration/guards/subjects.ts'
 import { coreWithControl } from '../../../support/upstream/fake-control.ts'
 import { folderWith } from '../../../support/folder.ts'
@@ -120,3 +121,36 @@ test('a busy backend evicts neither revocations nor edits, in memory or on disk'
   expect(await second.run('RESPCAST AUDIT')).toBe(revocations)
   expect(await second.run('RESPCAST AUDIT COMMANDS COUNT 1')).toBe(commands)
 })
+
+test.each([
+  ['audit.log', 'TOKEN REVOKE JTI #', 60_000, true],
+  ['audit.moderation.log', 'TOKEN REVOKE ROLE # PERSIST', 60_000, true],
+  ['audit.data.log', 'XTRIM room:# MAXLEN 0', 60_000, true],
+  ['audit.log', 'TOKEN REVOKE JTI #', 7_200_000, false],
+])(
+  '%s, with %s every %i ms, warns that it covers less than a day: %s',
+  async (name, line, everyMs, warns) => {
+    const dir = folderWith()
+    const directives = { dir, 'token-audit-file': 'audit.log', 'token-audit-max': '4kb' }
+    const { server, run, lines } = bed({ ...directives, history: [['room:*']] })
+    await server.openRevocations(false)
+    onTestFinished(() => server.stop())
+    const path = join(dir, name)
+    const warnings = () =>
+      lines.filter((one) => one.msg === LOSS_LINES.audit.text && one.path === path)
+    const firstLine = (file: string) => readFileSync(file, 'utf8').split('\n', 1)[0] ?? ''
+    const firstMs = (file: string) => (JSON.parse(firstLine(file)) as { atMs: number }).atMs
+    const startMs = server.clock.wallMs() + everyMs
+    // Until the second rotation, which is the first to delete entries.
+    for (let at = 0; !existsSync(`${path}.1`) || firstMs(`${path}.1`) === startMs; at++) {
+      expect(warnings()).toEqual([])
+      server.clock.advance(everyMs)
+      expect(await run(line.replace('#', `${at}`))).toBe(':0\r\n')
+      // A command does not wait for its entry.
+      await server.commandLog.close()
+      expect(at).toBeLessThan(100)
+    }
+    const keptSeconds = (server.clock.wallMs() - firstMs(`${path}.1`) + everyMs) / 1000
+    expect(warnings()).toMatchObject(warns ? [{ keptSeconds }] : [])
+  },
+)
