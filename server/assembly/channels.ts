@@ -20,12 +20,12 @@ export type Channels = ReturnType<typeof createChannels>
 
 /** What rules add to a channel: history, presence and publish hooks. */
 export function createChannels(host: Environment & Connections & Routing & Tokens & Fleet) {
-  const { broker, clock, config, control, dataLine, flusher, log, registry, scheduler } = host
-  const stored = { broker, clock, config, control, line: dataLine, registry, scheduler }
+  const { broker, clock, config, control, dataLine, flusher, log, peerLog, registry, scheduler } =
+    host
+  const stored = { broker, clock, config, control, line: dataLine, peerLog, registry, scheduler }
   const history = createHistory({
     ...stored,
     log,
-    peerLog: host.peerLog,
     sharedClock: host.sharedClock,
     atEndOfTurn: (callback) => flusher.beforeWrites(callback),
   })

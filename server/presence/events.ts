@@ -1,5 +1,6 @@
 import { toByteString } from '../base/byte-string.ts'
 import type { Clock, Timer } from '../base/clock.ts'
+import type { PeerLog } from '../base/log.ts'
 import type { Scheduler } from '../base/scheduler.ts'
 import { type Broker, PUBLISH_DENIED } from '../broker/broker.ts'
 import type { Client } from '../client/client.ts'
@@ -17,6 +18,7 @@ interface EventParts {
   readonly clock: Clock
   readonly broker: Pick<Broker, 'publish' | 'isFull'>
   readonly config: Settings
+  readonly peerLog: PeerLog
   readonly scheduler: Scheduler
 }
 
@@ -101,13 +103,16 @@ export class Events {
   }
 
   #send(key: string, payload: string, isRetry: boolean): void {
-    const { broker, clock } = this.#parts
+    const { broker, clock, peerLog } = this.#parts
     const answered = (isDenied: boolean): void => {
       if (isRetry) this.#retry = undefined
       if (!isDenied || this.#isStopped) return
       this.#retry ??= clock.after(RETRY_MS, () => this.#send(key, payload, true))
     }
-    if (broker.isFull) return answered(isRetry)
+    if (broker.isFull) {
+      peerLog.warnOfLoss('sessionEvents', () => ({}))
+      return answered(isRetry)
+    }
     const bytes = payloadOf(Buffer.from(payload, 'latin1'))
     const message = { space: 'channel', key, payload: bytes, sender: undefined } as const
     const answer = broker.publish(message, (later) => answered(later === PUBLISH_DENIED))

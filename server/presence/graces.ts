@@ -1,6 +1,7 @@
 import { compileGlob } from '../../shared/base/glob.ts'
 import type { CommandCatalog } from '../acl/catalog.ts'
 import type { Clock, Timer } from '../base/clock.ts'
+import { keptSecondsOf, type PeerLog } from '../base/log.ts'
 import type { Progress, Scheduler } from '../base/scheduler.ts'
 import { addTo, deleteFrom } from '../base/set-map.ts'
 import type { Client } from '../client/client.ts'
@@ -36,6 +37,7 @@ export interface GracesParts {
   readonly catalog: CommandCatalog
   readonly clock: Clock
   readonly config: Settings
+  readonly peerLog: PeerLog
   readonly scheduler: Scheduler
   readonly tokens: Pick<TokenSessions, 'revocations'>
 }
@@ -76,7 +78,7 @@ export class Graces {
 
   /** Begins or renews a member's period, unless the subscription is no longer allowed. */
   begin(member: LocalMember, closed: ClosedSubscription): void {
-    const { clock, config } = this.#parts
+    const { clock, config, peerLog } = this.#parts
     const graceMs = config.seconds('presence-grace') * 1000
     const grace = { ...closed, member, untilMs: clock.monotonicMs() + graceMs }
     if (graceMs === 0 || !this.#isAllowed(grace)) return
@@ -88,7 +90,11 @@ export class Graces {
     }
     this.#timer ??= clock.every(CHECK_MS, () => this.#tick())
     const first = this.#byEnd.first
-    if (this.#byMember.size > MAX_IN_GRACE && first) this.#end(first)
+    if (this.#byMember.size <= MAX_IN_GRACE || first === undefined) return
+    const keptMs = grace.untilMs - first.untilMs
+    if (keptMs < graceMs)
+      peerLog.warnOfLoss('graces', () => ({ keptSeconds: keptSecondsOf(keptMs) }))
+    this.#end(first)
   }
 
   cancel(member: LocalMember): void {

@@ -1,4 +1,8 @@
 import { expect, test } from 'vitest'
+import { LOSS_LINES } from '../../../server/base/log.ts'
+import { Graces } from '../../../server/presence/graces.ts'
+import type { LocalMember } from '../../../server/presence/store.ts'
+import { recordedLog } from '../../support/core/recorded-log.ts'
 import { TestCore } from '../../support/core/test-core.ts'
 import { tokenFor } from '../../support/token/tokens.ts'
 
@@ -47,4 +51,29 @@ test('a period ends on time after presence-grace has been lowered', async () => 
   expect(after(1_500)).toHaveLength(4)
   expect(after(500)).toEqual(['a1', 'a2'])
   expect(after(8_000)).toEqual([])
+})
+
+test('warns when the number of periods ends the oldest early', async () => {
+  const { log, lines } = recordedLog()
+  const core = new TestCore({}, log)
+  const page = core.connect({ transport: 'websocket', token: tokenFor({ channels: ['*'] }) })
+  await page.settled()
+  const { identity, overlay } = page.client
+  const closed = {
+    identity,
+    overlay,
+    grant: core.tokens.grantOf(page.client)!,
+    space: 'channel',
+  } as const
+  const ended: number[] = []
+  const parts = { ...core.services, catalog: core.table.catalog }
+  const graces = new Graces(parts, core.presence.members, ({ serial }) => ended.push(serial))
+  const leave = (serial: number) => graces.begin({ room: 'room', serial } as LocalMember, closed)
+  const warnings = () => lines.filter(({ msg }) => msg === LOSS_LINES.graces.text)
+  for (let serial = 0; serial < 500_000; serial++) leave(serial)
+  core.clock.advance(4_000)
+  expect(warnings()).toEqual([])
+  leave(500_000)
+  expect(ended).toEqual([0])
+  expect(warnings()).toMatchObject([{ keptSeconds: 4 }])
 })
