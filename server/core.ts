@@ -10,7 +10,6 @@ import { localPublisher } from './assembly/local-publisher.ts'
 import { createRouting } from './assembly/routing.ts'
 import { createStats } from './stats/create.ts'
 import { validateRolePattern } from './token/grant/placeholders.ts'
-import { AuditLog } from './token/revoke/audit.ts'
 import { createTokens } from './token/tokens.ts'
 
 /** Everything but the listeners. Each component asks only for the fields that it uses. */
@@ -29,8 +28,6 @@ export function createCore(parts: CoreParts) {
   const connections = createConnections({ ...env, ...acl }, parts.arenas)
   const routing = createRouting({ ...env, ...connections }, parts.broker)
   const tokens = createTokens({ ...env, ...acl, ...connections, ...routing })
-  if (tokens.audit instanceof AuditLog) tokens.audit.warnTo(env.peerLog)
-  tokens.commandLog.warnTo(env.peerLog)
   const local = { ...env, ...acl, ...connections, ...routing, ...tokens }
 
   // These span all gateways, if there is an upstream.

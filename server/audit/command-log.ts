@@ -1,4 +1,3 @@
-import type { PeerLog } from '../base/log.ts'
 import { AuditFile, siblingPath, type AuditOptions } from './file.ts'
 
 /** An administrative command, as one line of its log. Texts are UTF-8. */
@@ -44,11 +43,6 @@ export class CommandLog {
   /** The problem that `/readyz` reports; undefined if there is none. */
   get problem(): string | undefined {
     return this.#files.admin.problem ?? this.#files.data.problem
-  }
-
-  /** See {@link AuditFile.warnTo}. */
-  warnTo(log: PeerLog): void {
-    for (const file of Object.values(this.#files)) file.warnTo(log)
   }
 
   /** @throws RespcastError See {@link AuditFile.open}. */

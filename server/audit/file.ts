@@ -17,6 +17,8 @@ export interface AuditOptions {
   readonly maxBytes: () => number
   /** Rejects if another process has taken the file over. Nothing may be written then. */
   readonly confirm?: () => Promise<void>
+  /** Is warned when a rotation deletes recent entries. */
+  readonly log?: PeerLog
   /** The file is created with its first entry. */
   readonly isLazy?: boolean
 }
@@ -73,7 +75,7 @@ export class AuditFile<Entry extends Dated> {
   #isTorn = false
   #isClosed = false
   readonly #files: AuditFiles
-  #log: PeerLog | undefined
+  readonly #log: PeerLog | undefined
 
   constructor(
     options: AuditOptions,
@@ -87,16 +89,12 @@ export class AuditFile<Entry extends Dated> {
     this.#maxBytes = options.maxBytes
     this.#confirm = options.confirm ?? (() => Promise.resolve())
     this.#files = files
+    this.#log = options.log
   }
 
   /** The problem that `/readyz` reports; undefined if there is none. */
   get problem(): string | undefined {
     return this.#unsupported?.message ?? this.#problem
-  }
-
-  /** Sets the log that is warned when a rotation deletes recent entries. */
-  warnTo(log: PeerLog): void {
-    this.#log = log
   }
 
   /**

@@ -133,6 +133,7 @@ export function createTokens(server: TokenHost): Tokens {
     path: auditPath,
     clock,
     confirm,
+    log: server.peerLog,
     maxBytes: () => config.memory('token-audit-max'),
   }
   const audit = new AuditLog(auditOptions)

@@ -1,6 +1,5 @@
 import { AuditFile, siblingPath, type AuditFiles, type AuditOptions } from '../../audit/file.ts'
 import { fromByteString } from '../../base/byte-string.ts'
-import type { PeerLog } from '../../base/log.ts'
 import { optionsOf } from './order.ts'
 import type { Revocation } from './revocation.ts'
 import { readShownName } from './user-pair.ts'
@@ -56,11 +55,6 @@ export class AuditLog extends AuditFile<AuditEntry> {
 
   override get problem(): string | undefined {
     return super.problem ?? this.#moderation.problem
-  }
-
-  override warnTo(log: PeerLog): void {
-    super.warnTo(log)
-    this.#moderation.warnTo(log)
   }
 
   override async open(): Promise<void> {
