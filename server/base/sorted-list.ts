@@ -18,9 +18,14 @@ export class SortedList<T> {
   /** None is empty. */
   readonly #blocks: T[][] = []
 
-  /** @param compare Zero only for the same item. */
-  constructor(compare: (a: T, b: T) => number) {
+  readonly #rankOf: (item: T) => number
+  /** A rank between each two blocks. Searching these reads no item, each of which is a cache miss in a large list. */
+  readonly #bounds: number[] = []
+
+  /** @param compare Zero only for the same item. @param rankOf The number that `compare` sorts by first, if there is one. */
+  constructor(compare: (a: T, b: T) => number, rankOf: (item: T) => number = () => 0) {
     this.#compare = compare
+    this.#rankOf = rankOf
   }
 
   get first(): T | undefined {
@@ -28,12 +33,13 @@ export class SortedList<T> {
   }
 
   add(item: T): void {
-    const [at, index] = this.#seek((other) => this.#compare(other, item) > 0)
+    const [at, index] = this.#seekNear(item, (other) => this.#compare(other, item) > 0)
     const block = this.#blocks[at]
     if (block === undefined) return void this.#blocks.push([item])
     if (index === block.length) block.push(item)
     else block.splice(index, 0, item)
     if (block.length <= MAX_BLOCK_ITEMS) return
+    this.#bounds.splice(at, 0, this.#rankOf(block[MAX_BLOCK_ITEMS / 2] as T))
     this.#blocks.splice(
       at,
       1,
@@ -43,11 +49,12 @@ export class SortedList<T> {
   }
 
   delete(item: T): void {
-    const [at, index] = this.#seek((other) => this.#compare(other, item) >= 0)
+    const [at, index] = this.#seekNear(item, (other) => this.#compare(other, item) >= 0)
     const block = this.#blocks[at]
     if (block === undefined || block[index] !== item) return
-    if (block.length === 1) this.#blocks.splice(at, 1)
-    else block.splice(index, 1)
+    if (block.length > 1) return void block.splice(index, 1)
+    this.#blocks.splice(at, 1)
+    this.#bounds.splice(Math.max(at - 1, 0), 1)
   }
 
   /** Iterates from the first item that passes a test which all later ones pass too. The list must not change meanwhile. */
@@ -85,10 +92,22 @@ export class SortedList<T> {
     )
   }
 
+  /** {@link #seek} among the blocks that can hold an item. */
+  #seekNear(item: T, passes: (item: T) => boolean): [at: number, index: number] {
+    const [bounds, rank] = [this.#bounds, this.#rankOf(item)]
+    const first = firstIndex(bounds.length, (at) => (bounds[at] as number) >= rank)
+    const last = firstIndex(bounds.length, (at) => (bounds[at] as number) > rank)
+    return this.#seek(passes, first, last)
+  }
+
   /** The block and index of the first item that passes, or the end of the last block. */
-  #seek(passes: (item: T) => boolean): [at: number, index: number] {
+  #seek(
+    passes: (item: T) => boolean,
+    first = 0,
+    last = this.#blocks.length - 1,
+  ): [at: number, index: number] {
     const blocks = this.#blocks
-    const at = firstIndex(blocks.length - 1, (one) => passes(blocks[one]?.at(-1) as T))
+    const at = first + firstIndex(last - first, (one) => passes(blocks[first + one]?.at(-1) as T))
     const block = blocks[at] ?? []
     return [at, firstIndex(block.length, (index) => passes(block[index] as T))]
   }

@@ -300,7 +300,7 @@ export class RedisStore implements ControlStore {
           const key = textOf(fields[at])
           seen.add(key)
           if (!key.includes(':')) continue
-          const read = readRegister(namespace, signature, key, textOf(fields[at + 1]))
+          const read = readRegister(namespace, signature, key, lineOf(fields[at + 1]))
           if (typeof read === 'string') rejections.set(key, read)
           else {
             rejections.delete(key)
@@ -515,4 +515,10 @@ function rowOf(value: RespValue): LogRow & { readonly uuid: string } {
     mac: of('mac'),
     body: of('body'),
   }
+}
+
+/** As `textOf`, but several times faster for the long lines of a large state. */
+function lineOf(value: RespValue | undefined): string {
+  if (!(value instanceof Uint8Array)) return textOf(value)
+  return Buffer.from(value.buffer, value.byteOffset, value.length).toString('latin1')
 }

@@ -87,13 +87,14 @@ export class RevocationTable {
   readonly #byId = new Map<number, Kept>()
   /** The records that reject tokens by another name than their subject. */
   readonly #byName = new MultiMap<string, Revocation>()
-  readonly #byAge = new SortedList<Revocation>(byAge)
+  readonly #byAge = new SortedList<Revocation>(byAge, ({ atMs }) => atMs)
   readonly #counts: Record<Quota, number> = { routine: 0, channels: 0, bans: 0, keys: 0 }
   /** Ids of the records of keys. */
   readonly #ofKeys = new Set<number>()
   /** The records that end, soonest first. */
   readonly #ends = new SortedList<Kept>(
     (one, other) => one.endsAtMs - other.endsAtMs || one.record.id - other.record.id,
+    ({ endsAtMs }) => endsAtMs,
   )
   #ending: Progress | undefined
   readonly #scheduler: Scheduler

@@ -2,16 +2,21 @@ import { expect, test } from 'vitest'
 import { SortedList } from '../../../server/base/sorted-list.ts'
 import { Dice } from '../../support/model/dice.ts'
 
-test('agrees with a sorted array while it grows and shrinks', () => {
+test.each([
+  ['no', undefined],
+  ['distinct', (item) => item],
+  ['shared', (item) => Math.floor(item / 50)],
+])('agrees with a sorted array while it grows and shrinks, with %s ranks', (_, rankOf) => {
   const dice = new Dice(1)
-  const list = new SortedList<number>((a, b) => a - b)
+  const list = new SortedList<number>((a, b) => a - b, rankOf)
   const model = new Set<number>()
-  for (let step = 0; step < 6_000; step++) {
+  for (let step = 0; step < 12_000; step++) {
     const item = dice.below(400)
-    if (step < 2_000 && !model.has(item)) {
+    const isGrowing = step % 4_000 < 2_000
+    if (isGrowing && !model.has(item)) {
       list.add(item)
       model.add(item)
-    } else if (step >= 2_000 || dice.oneIn(4)) {
+    } else if (!isGrowing || dice.oneIn(4)) {
       list.delete(item)
       model.delete(item)
     }
