@@ -5,6 +5,32 @@ import { gate, pageWith, startSite } from './site.ts'
 const list = (rows) => `<ul>${rows.map((row) => `<li>${row}</li>`).join('')}</ul>`
 
 describeInChromium('<respcast-channel> with htmx', (browser) => {
+  test('of ten lists, a recheck of one channel reloads no other', async () => {
+    const ids = Array.from({ length: 10 }, (_, at) => at)
+    const body = ids.map(
+      (id) => `<respcast-channel name="team:${id}" hx-get="/rows/${id}"
+        hx-trigger="respcast:stale, respcast:message"></respcast-channel>`,
+    )
+    const site = await startSite(browser(), {
+      '/': () => pageWith(body.join(''), { libraries: ['htmx-2'] }),
+      ...Object.fromEntries(ids.map((id) => [`/rows/${id}`, () => list([id, ...site.rows])])),
+    })
+    const loads = () => ids.map((id) => site.count(`/rows/${id}`)).join('')
+    const sockets = []
+    site.page.on('websocket', (socket) => sockets.push(socket))
+    await site.open()
+    await expect.poll(loads).toBe('1111111111')
+    await site.respcast.recheckChannel('team:3')
+    await expect.poll(loads).toBe('1112111111')
+    site.closed.add('3')
+    await site.respcast.recheckChannel('team:3')
+    await site.page.waitForSelector('[name="team:3"][status="denied"]', { state: 'attached' })
+    site.rows.push('later')
+    await site.publish('', 'team:9')
+    await site.page.waitForSelector('text=later')
+    expect([loads(), sockets.length]).toEqual(['1112111112', 1])
+  })
+
   describe.each([
     ['htmx-2', 'innerHTML'],
     ['htmx-2', 'outerHTML'],

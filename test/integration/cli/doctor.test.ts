@@ -194,6 +194,14 @@ test.each<[string, Setup, string]>([
   })
 })
 
+test('warns of a rate of revocations that will fill their quota', async () => {
+  const env = await deploy({ directives: { 'jwt-max-lifetime': '100000000' } })
+  const doctorSays = async () => (await commandWith(env, 'doctor')).output
+  expect(await doctorSays()).not.toContain('quota')
+  for (const user of ['a', 'b']) await commandWith(env, `sign-out ${user}`)
+  expect(await doctorSays()).toMatch(/warning +revocations.*quota[^]*jwt-max-lifetime.*100000000 s/)
+})
+
 test('needs a server that answers at a URL', async () => {
   expect(await commandWith({ RESPCAST_URL: '' }, 'doctor')).toMatchObject({ code: 2 })
   expect(await commandWith({}, `doctor --url http://127.0.0.1:${await freePort()}`)).toMatchObject({

@@ -1,7 +1,11 @@
 // The five promises of docs/start/node.md, under late commits, differing clocks, failing callbacks, a tenant that hangs, restarts and a modified client.
+// A third of the seeds go on with repeated calls, a full quota and a lowered `jwt-max-lifetime`.
 
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { Settling } from '../../../server/token/revoke/settling.ts'
+import * as settling from '../../../server/token/revoke/settling.ts'
+import { SubjectIndex } from '../../../server/token/revoke/subjects.ts'
+import { RevocationTable } from '../../../server/token/revoke/table.ts'
+import { claimsOf } from '../../../shared/token/decode.ts'
 import { CallbackBudget } from '../../../server/library/channels/callback-budget.ts'
 import { Lane } from '../../../server/library/channels/callback-lane.ts'
 import { Registry } from '../../../web/client/registry/registry.ts'
@@ -19,16 +23,25 @@ const MOST_RUNNING = 32 + 2 * 5
 /** The ceiling, beside a tenant that hangs. */
 const MOST_WITH_TENANT = 96
 
+const BUSY_EVERY = 3
+
+/** The lifetime of tokens in the seeds with a full quota, the records until it is full, and the time for which a record is needed. */
+const [SHORT_SECONDS, ROOM, NEEDED_SECONDS] = [120, 16, 120 + 5 + 25]
+
 const ago = (ms) => (Date.now() - (ms ?? 0)) / 1000
 
 /** @returns The violations, each beginning with its promise. */
 async function play(seed, plant) {
+  const isBusy = seed % BUSY_EVERY === 0
   const world = new World({
     seed,
     plant,
     skewsMs: [[0], [0, -3000], [3000, 0], [-2000, 2000], [4000]][seed % 5],
-    directives: { 'ws-revocation': seed % 2 ? 'close' : 'unsubscribe' },
-    route: { grants: () => ({ lifetimeSeconds: seed % 3 ? 900 : 120 }) },
+    directives: {
+      'ws-revocation': seed % 2 ? 'close' : 'unsubscribe',
+      'token-merge-channel-rechecks': 'yes',
+    },
+    route: { grants: () => ({ lifetimeSeconds: isBusy ? SHORT_SECONDS : 900 }) },
   })
   const { dice, forbidden } = world
   world.delayMs = () => dice.pick([1, 1, 10, 30, 200])
@@ -55,20 +68,35 @@ async function play(seed, plant) {
     if (!page.views.delete(name)) page.open(name, hearer(page.user))
   }
 
+  /** Each concerns a user and a channel of its own, so that no other call hides the loss of its record. */
+  const removals = []
+  let [isLowered, lastChangeMs] = [false, 0]
+
+  const callsOf = (host, user, name) => [
+    (options) => host.recheck(user, options),
+    (options) => host.signOut(user, options),
+    (options) => host.removeMember(name, user, options),
+    (options) => host.recheckChannel(name, options),
+  ]
+
+  /** @returns False if the quota is full, which it may be only with records that are needed. */
+  async function succeeds(call) {
+    if (await finished(call).catch(({ code }) => expect(code).toBe('ERR') && false)) return true
+    const records = [...world.core.tokens.revocations.list()]
+    if (isLowered && records.some(({ atMs }) => ago(atMs) > NEEDED_SECONDS + 6))
+      violations.add('full: with records that no token needs')
+    return false
+  }
+
   async function change() {
     const [user, name, host] = [dice.pick(USERS), dice.pick(SHARED), dice.pick(world.hosts)]
     const key = `${user} ${name}`
     if (!world.core || ago(changedMs.get(key)) < 25) return
     const isInvited = forbidden.has(key)
-    changedMs.set(key, Date.now())
-    setTimeout(() => forbidden[isInvited ? 'delete' : 'add'](key), dice.pick([0, 300, 2000, 9900]))
-    const calls = [
-      () => host.recheck(user),
-      () => host.signOut(user),
-      () => host.removeMember(name, user),
-      () => host.recheckChannel(name),
-    ]
-    await finished(calls[isInvited ? 0 : dice.below(4)]())
+    const [atMs, commitMs] = [Date.now(), dice.pick([0, 300, 2000, 9900])]
+    if (!(await succeeds(callsOf(host, user, name)[isInvited ? 0 : dice.below(4)]()))) return
+    changedMs.set(key, (lastChangeMs = atMs))
+    setTimeout(() => forbidden[isInvited ? 'delete' : 'add'](key), atMs + commitMs - Date.now())
   }
 
   const clients = []
@@ -90,6 +118,56 @@ async function play(seed, plant) {
     const page = world.page(user, { token })
     for (const name of SHARED) page.open(name, hearer(user))
     if (clients.push(page.client) > 16) clients.shift().close()
+  }
+
+  /** Removes another user, who gets a provisional token before the commit. At a full quota, the operator lowers the lifetime. */
+  async function remove() {
+    const [user, name] = [`zoe${Date.now()}`, `doc:${Date.now()}`]
+    const mint = async () => (await finished(world.post(user, { channels: [name] }))).text
+    const revoked = await mint()
+    const beforeMs = Math.ceil(claimsOf(revoked).iat * 1000)
+    const call = dice.pick(callsOf(world.hosts[0], user, name)).bind(null, { beforeMs })
+    if (await succeeds(call())) {
+      changedMs.set(`${user} ${name}`, Date.now())
+      removals.push({ user, name, call, atMs: Date.now(), revoked, provisional: await mint() })
+      forbidden.add(`${user} ${name}`)
+    } else if (!isLowered) {
+      isLowered = true
+      expect(world.core.config.set([['jwt-max-lifetime', `${SHORT_SECONDS}`]])).toBeUndefined()
+    }
+  }
+
+  /** Uses both tokens of a removal. Sometimes a job has just repeated its call, a minute late. */
+  async function replay() {
+    const recent = removals.filter(({ atMs }) => ago(atMs) < SHORT_SECONDS)
+    if (recent.length === 0) return
+    const { user, name, call, atMs, revoked, provisional } = dice.pick(recent)
+    if (ago(atMs) > 60 && dice.oneIn(4)) for (const _ of [1, 2]) await succeeds(call())
+    const pair = [revoked, provisional].map((token) => world.page(user, { token }))
+    pair[0].open(name, () => violations.add(`revived: ${user} ${name}`))
+    pair[1].open(name, hearer(user))
+    await pass(1)
+    world.publish(name, Date.now())
+    await pass(0.3)
+    for (const { client } of pair) client.close()
+  }
+
+  /** Rechecks a channel several times in a row, which disturbs no connection and leaves two records. */
+  async function toggle() {
+    const name = dice.pick(SHARED)
+    const before = pages.map(({ client }) => client.state)
+    const host = dice.pick(world.hosts)
+    for (const _ of [1, 2, 3]) if (!(await succeeds(host.recheckChannel(name)))) return
+    const records = [...world.core.tokens.revocations.list()]
+    if (records.filter(({ target, scope }) => target === name && !scope).length > 2)
+      violations.add(`piles up: ${name}`)
+    await pass(0.5)
+    const isQuiet = ago(lastChangeMs) > 3
+    if (
+      isQuiet &&
+      pages.some(({ client }, at) => before[at].status === 'online' && client.state !== before[at])
+    )
+      violations.add(`disturbed: by ${name}`)
   }
 
   const healthy = () => sleep(dice.pick([1, 5, 100]))
@@ -179,6 +257,14 @@ async function play(seed, plant) {
   ]
   await run(50, [...usual, hangTenant])
   await run(150, [...usual, () => dice.pick([fail, fail, hangTenant, disconnect])()])
+  if (isBusy) {
+    await pass(Math.max(0, 70 - ago(Math.max(until.fault, until.cut))))
+    const table = world.core.tokens.revocations
+    const quota = table.size + ROOM
+    table.usageOf = () => table.size / quota
+    await run(150, [...usual, remove, remove, replay, replay, toggle])
+    if (!isLowered) violations.add('model: the quota never filled')
+  }
   while (ago(until.fault) < 70 || ago(Math.max(until.cut, ...changedMs.values())) < 70)
     await run(5, [() => void misbehave(), () => {}])
 
@@ -199,7 +285,7 @@ async function play(seed, plant) {
 }
 
 test.each(Array.from({ length: scaled(15) }, (_, at) => at + 1))(
-  'the five promises hold (seed %i)',
+  'the promises hold (seed %i)',
   async (seed) => {
     expect(await play(seed)).toEqual([])
   },
@@ -213,9 +299,11 @@ const reading = (change) => (issuer) => ({
 
 // oxlint-disable-next-line unbound-method -- the planted fault calls it with its own `this`
 const { move } = Registry.prototype
+// oxlint-disable-next-line unbound-method -- the planted fault calls it with its own `this`
+const { endOf } = RevocationTable.prototype
 
 const replacing = (owner, method, fault) => (issuer) => {
-  const spy = vi.spyOn(owner.prototype, method).mockImplementation(fault)
+  const spy = vi.spyOn(owner.prototype ?? owner, method).mockImplementation(fault)
   onTestFinished(() => spy.mockRestore())
   return issuer
 }
@@ -231,7 +319,7 @@ test.each([
   ],
   ['no token is extended', 'cost', reading(() => undefined)],
   ['no grant is copied', 'lost', reading((token) => ({ ...token, grants: {} }))],
-  ['no token is provisional', 'leak', replacing(Settling, 'provisional', () => undefined)],
+  ['no token is provisional', 'leak', replacing(settling.Settling, 'provisional', () => undefined)],
   [
     'the budget admits everything',
     'overload',
@@ -253,9 +341,44 @@ test.each([
       if (phase === 'blocked') entry.waits = undefined
     }),
   ],
-])('the property fails if %s', async (_fault, promise, plant) => {
+  [
+    'a record ends before its tokens',
+    'revived',
+    replacing(RevocationTable, 'endOf', function (record) {
+      const endMs = endOf.call(this, record)
+      return endMs < record.expiresAtMs ? endMs - 90_000 : endMs
+    }),
+    BUSY_EVERY,
+  ],
+  [
+    'a full quota ends no record',
+    'full',
+    replacing(RevocationTable, 'shortenIfFull', () => {}),
+    BUSY_EVERY,
+  ],
+  [
+    "a summary absorbs other channels' rechecks",
+    'revived',
+    replacing(SubjectIndex, 'absorbedBy', function ({ by, kind, scope }) {
+      return by === '' && kind === 'channel' && !scope ? [...this.general] : []
+    }),
+    BUSY_EVERY,
+  ],
+  [
+    'a repeated call is merged at once',
+    'leak',
+    replacing(settling, 'isRecent', () => true),
+    BUSY_EVERY,
+  ],
+  [
+    'rechecks are not merged',
+    'piles up',
+    replacing(SubjectIndex, 'repeatsOf', () => []),
+    BUSY_EVERY,
+  ],
+])('the property fails if %s', async (_fault, promise, plant, step = 1) => {
   let found
-  for (let seed = 1; seed <= 40 && !found; seed++)
+  for (let seed = step; seed <= 40 * step && !found; seed += step)
     found = (await play(seed, plant)).find((each) => each.startsWith(promise))
   expect(found).toBeDefined()
 })

@@ -444,3 +444,90 @@ test('removeMember takes a granted name that looks like a pattern', async () => 
   await expect(finished(page.open('doc:a*').ready)).rejects.toMatchObject({ prefix: 'NOPERM' })
   expect(view.statuses).toEqual(['live'])
 })
+
+const MODES = [
+  ['its own connection', {}],
+  ['a shared connection', { share: 'tabs' }],
+]
+
+test.each(MODES)(
+  'recheckChannel disturbs no other channel of a page with %s',
+  async (_, options) => {
+    const { world, client, views, backend } = await start(['room:1', ...names(9)], {}, options)
+    const [room, ...others] = views
+    const { state } = client
+    const gaps = []
+    for (const view of others) view.addEventListener('gap', () => gaps.push(view.name))
+    for (const status of ['live', 'denied']) {
+      if (status === 'denied') world.forbidden.add('ann room:1')
+      await finished(backend.recheckChannel('room:1'))
+      for (const view of others) world.publish(view.name, status)
+      await pass(1)
+      expect(room.status).toBe(status)
+      await pass(60)
+    }
+    expect(client.state).toBe(state)
+    expect(gaps).toEqual([])
+    for (const view of others)
+      expect([view.statuses, view.messages]).toEqual([['live'], ['live', 'denied']])
+  },
+)
+
+describe.each(MODES)('while the lookup of doc:1 fails, on %s', (_, options) => {
+  const CALLS = {
+    recheckChannel: (backend, name) => backend.recheckChannel(name),
+    removeMember: (backend, name) => backend.removeMember(name, 'ann'),
+  }
+
+  async function failing() {
+    const started = await start(['doc:1', 'doc:2'], {}, options)
+    started.world.lookup = throwing('doc:1')
+    return started
+  }
+
+  describe.each(Object.keys(CALLS))('after %s', (call) => {
+    test('an allowed doc:2 returns at once, and doc:1 when it can', async () => {
+      const { world, views, backend } = await failing()
+      await finished(CALLS[call](backend, 'doc:2'))
+      await pass(1.5)
+      expect(views.map(({ status }) => status)).toEqual(['pending', 'live'])
+      await pass(70)
+      expect(views.map(({ status }) => status)).toEqual(['pending', 'live'])
+      world.lookup = () => undefined
+      await pass(11)
+      expect(views.map(({ status }) => status)).toEqual(['live', 'live'])
+      expect(views.flatMap(({ statuses }) => statuses)).not.toContain('denied')
+    })
+
+    test('a forbidden doc:2 is denied at once, and doc:1 stays', async () => {
+      const { world, views, backend } = await failing()
+      world.forbidden.add('ann doc:2')
+      await finished(CALLS[call](backend, 'doc:2'))
+      await pass(1.5)
+      expect(views.map(({ status }) => status)).toEqual(['live', 'denied'])
+    })
+
+    test('doc:1 stays if the lookup of doc:2 fails too', async () => {
+      const { world, views, backend } = await failing()
+      world.lookup = throwing()
+      await finished(CALLS[call](backend, 'doc:2'))
+      await pass(30)
+      expect(views.map(({ status }) => status)).toEqual(['live', 'pending'])
+    })
+
+    test('a publish to the channel succeeds', async () => {
+      const { client, backend } = await failing()
+      await finished(client.publish('form:1', 1))
+      await finished(CALLS[call](backend, 'form:1'))
+      await pass(1)
+      expect(await finished(client.publish('form:1', 2))).toBe(0)
+    })
+  })
+
+  test('doc:1 stays if doc:2 is closed, which no token changes', async () => {
+    const { views, backend } = await failing()
+    await finished(backend.closeChannel('doc:2'))
+    await pass(30)
+    expect(views[0].status).toBe('live')
+  })
+})

@@ -67,3 +67,26 @@ test.each([
     ])
   },
 )
+
+test('ended registers are forgotten also if more than 200 end each second', async () => {
+  const ledger = new Ledger()
+  const forgetting = new Forgetting({
+    ledger,
+    journal: {},
+    nowMs: () => Date.now(),
+    parts: new Map([['r', new FakePart('r')]]),
+    unsettled: () => new Set(),
+    hasJoiningPeer: () => false,
+    isCurrent: () => true,
+    isFirst: () => true,
+    forget: async () => {},
+  })
+  const sizes: number[] = []
+  for (let second = 0; second < 1_000; second++) {
+    for (let at = 0; at < 400; at++)
+      ledger.take({ key: `r:${second}-${at}`, version: 1, uuid: 'a', value: 'v' })
+    await forgetting.run()
+    sizes.push(ledger.size)
+  }
+  expect(sizes.at(-1)).toBeLessThan(300 * 400)
+})

@@ -257,3 +257,25 @@ test('an overloaded server gets few second copies', async () => {
   await after(2500, Promise.all(Array.from({ length: 32 }, () => position('a'))))
   expect(requests).toHaveLength(32 + 4)
 })
+
+test('revocations that wait for a stalled gateway do not hold up the next', async () => {
+  const confirmsLate = async ({ method }) => {
+    if (method === 'POST') await new Promise((resolve) => setTimeout(resolve, 10_000))
+    return Response.json(BANNED)
+  }
+  const { signOut, requests } = backendOf([confirmsLate], { timeoutMs: 60_000 })
+  const calls: Promise<unknown>[] = []
+  for (let at = 0; at < 200; at++) {
+    calls.push(signOut(`${at}`))
+    await vi.advanceTimersByTimeAsync(20)
+    expect(requests).toHaveLength(at + 1)
+  }
+  expect(await after(11_000, Promise.all(calls))).toHaveLength(200)
+})
+
+test('a burst of such revocations is paced', async () => {
+  const { signOut, requests } = backendOf([hangs])
+  for (let at = 0; at < 1_000; at++) signOut(`${at}`).catch(() => undefined)
+  await vi.advanceTimersByTimeAsync(950)
+  expect(requests).toHaveLength(320)
+})

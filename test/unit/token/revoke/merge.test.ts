@@ -1,10 +1,12 @@
-import { expect, test, vi } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { recordedLog } from '../../../support/core/recorded-log.ts'
 import { TestCore } from '../../../support/core/test-core.ts'
+import { COMMITTED, coreWithControl, nodeRecord } from '../../../support/upstream/fake-control.ts'
 import { NOW, tokenFor } from '../../../support/token/tokens.ts'
 import { closeOf, login, revocable } from './support.ts'
 
 const MERGING = { 'token-merge-revocations': 'yes' }
+const RECHECKS = { 'token-merge-channel-rechecks': 'yes' }
 const REVOKED = '-WRONGPASS token revoked\r\n'
 
 test.each([
@@ -72,4 +74,85 @@ test('the log warns once before the limit', async () => {
     warnings.push(lines.filter((line) => JSON.stringify(line).includes('near their limit')).length)
   }
   expect(warnings.join('')).toBe('0000000011')
+})
+
+const recheck = (channel) => `REVOKE CHANNEL ${channel} BEFORE NOW PURPOSE RECHECK`
+
+test.each([
+  [RECHECKS, 6],
+  [MERGING, 1_500],
+])('1,500 rechecks of three channels, with %j, keep %i records', async (directives, size) => {
+  const { server, token, session } = revocable(directives)
+  for (let at = 0; at < 1_500; at++) {
+    server.clock.advance(1)
+    await token(recheck(`doc:${at % 3}`))
+  }
+  expect(server.tokens.revocations.size).toBe(size)
+  const client = await session({ channels: ['doc:*'] }, { iat: NOW + 1.49 })
+  const replies = [0, 1, 2, 3].map((at) => client.send('PUBLISH', `doc:${at}`, 'x')[0])
+  expect(replies.join('')).toBe('---:')
+})
+
+test("a channel's rechecks absorb no other revocation of that name", async () => {
+  const { server, token } = revocable({ ...MERGING, ...RECHECKS })
+  const others = ['SUB 42', 'CHANNEL 42', 'CHANNEL 42 FOR SUB 42', 'CHANNEL 42 FOR ROLE 42']
+  for (const line of others) await token(`REVOKE ${line} BEFORE NOW`)
+  for (let at = 0; at < 5; at++) await token(recheck('42'))
+  expect(server.tokens.revocations.size).toBe(others.length + 2)
+})
+
+test.each([
+  [{ mergesRevocations: true }, 5],
+  [{ mergesChannelRechecks: true }, 2],
+])('beside a gateway that announces %j, five rechecks keep %i records', async (fields, size) => {
+  const { server, control } = coreWithControl({ ...MERGING, ...RECHECKS })
+  control.nodes = [{ ...nodeRecord(fields), leaseEndsMs: Infinity }]
+  control.commit = async () => COMMITTED
+  for (let at = 0; at < 5; at++)
+    await server.connect().sendAndWait('TOKEN', ...recheck('doc:1').split(' '))
+  expect(server.tokens.revocations.size).toBe(size)
+})
+
+describe.each([
+  'SUB 42 PURPOSE RECHECK',
+  'SUB 42',
+  'CHANNEL a FOR SUB 42',
+  'CHANNEL a PURPOSE RECHECK',
+])('repeats of %s with an old cutoff', (words) => {
+  test.each([
+    ['the same', 0, [62, 0]],
+    ['an earlier', -5_000, [62, 0]],
+    ['a slightly later', 500, [62, 0]],
+    ['the same', 0, Array(90).fill(1)],
+  ])('and %s time give a provisional token no more time (%#)', async (_, shiftMs, waits) => {
+    const directives = { ...MERGING, ...RECHECKS, 'auth-failure-delay': '0' }
+    const { server, token, session } = revocable(directives)
+    await token(`REVOKE ${words} BEFORE ${NOW * 1000}`)
+    const repeat = () => token(`REVOKE ${words} BEFORE ${NOW * 1000 + shiftMs}`)
+    const expectExpired = () =>
+      expect(session(undefined, { iat: NOW + 1, respcast_settle: true })).rejects.toThrow('expired')
+    for (const seconds of waits) {
+      server.clock.advance(seconds * 1000)
+      await repeat()
+      if (server.clock.wallMs() >= (NOW + 50) * 1000) await expectExpired()
+    }
+    server.clock.advance(46_000)
+    await repeat()
+    await expectExpired()
+    expect(server.tokens.revocations.size).toBe(2)
+  })
+})
+
+test('making room at the limit revives no provisional token', async () => {
+  const { server, token, session } = revocable(MERGING)
+  const table = server.tokens.revocations
+  vi.spyOn(table, 'usageOf').mockImplementation(() => table.size / 3)
+  for (const room of 'abc') {
+    await token(`REVOKE CHANNEL ${room} FOR SUB 42 BEFORE ${NOW * 1000}`)
+    if (room === 'a') server.clock.advance(62_000)
+  }
+  await token('REVOKE SUB 7')
+  await expect(session(undefined, { iat: NOW + 1, respcast_settle: true })).rejects.toThrow(
+    'expired',
+  )
 })
