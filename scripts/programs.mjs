@@ -99,6 +99,11 @@ export const PROGRAMS = {
       file: 'test/bench/access/run.ts',
       steps: ['server', 'client'],
     },
+    {
+      name: 'rechecks',
+      summary: 'rechecks among many sessions and records, and sign-outs beside a stalled gateway',
+      file: 'test/bench/rechecks/run.ts',
+    },
   ],
   measure: [
     {
@@ -205,6 +210,13 @@ export const PROGRAMS = {
       summary: 'the client library against a model of its contract',
       file: 'test/property/client-model/run.ts',
       steps: [],
+    },
+    {
+      name: 'busy-day',
+      summary: 'a day of revocations for a million users, in virtual time',
+      file: 'test/chaos/busy-day/run.ts',
+      steps: [],
+      nodeFlags: ['--expose-gc'],
     },
     {
       name: 'rolling-restart',

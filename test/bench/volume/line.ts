@@ -26,6 +26,13 @@ export class Line {
       })
   }
 
+  /** Resolves when the connection has closed. */
+  get closed(): Promise<void> {
+    return new Promise((resolve) =>
+      this.#socket.destroyed ? resolve() : this.#socket.once('close', () => resolve()),
+    )
+  }
+
   /** @throws For an error reply. */
   ask(...command: readonly CommandArgument[]): Promise<RespValue> {
     if (this.#socket.destroyed) return Promise.reject(new Error('the connection closed'))
