@@ -26,6 +26,8 @@ data:
     drain-seconds 30
     jwt-issuer https://accounts.example.com
     jwt-audience chat
+    # Unless your tokens live longer. It sustains 69 sign-outs and rechecks a second, instead of 2.9.
+    # jwt-max-lifetime 3600
     jwt-secret-file /run/secrets/respcast/jwt-secret
 ---
 apiVersion: v1
