@@ -273,9 +273,16 @@ test('revocations that wait for a stalled gateway do not hold up the next', asyn
   expect(await after(11_000, Promise.all(calls))).toHaveLength(200)
 })
 
-test('a burst of such revocations is paced', async () => {
-  const { signOut, requests } = backendOf([hangs])
-  for (let at = 0; at < 1_000; at++) signOut(`${at}`).catch(() => undefined)
-  await vi.advanceTimersByTimeAsync(950)
-  expect(requests).toHaveLength(320)
+test('a bulk job of revocations succeeds at the pace of a slow server', async () => {
+  let freeMs = 0
+  const slow = async ({ method }) => {
+    if (method === 'POST') {
+      freeMs = Math.max(freeMs, Date.now()) + 400
+      await new Promise((resolve) => setTimeout(resolve, freeMs - Date.now()))
+    }
+    return Response.json(BANNED)
+  }
+  const { signOut } = backendOf([slow], { concurrency: 1 })
+  const calls = Array.from({ length: 80 }, (_, at) => signOut(`${at}`))
+  expect(await after(60_000, Promise.all(calls))).toHaveLength(80)
 })
