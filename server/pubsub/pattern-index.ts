@@ -148,6 +148,12 @@ export class PatternIndex {
     return this.#entries.values()
   }
 
+  /** At least the patterns that match a channel. None is tried, so none can be dropped for its cost. */
+  *candidates(channel: string): IterableIterator<PatternEntry> {
+    for (const bucket of this.#byHead.of(channel, false)) yield* bucket
+    for (const bucket of this.#byTail.of(channel, true)) yield* bucket
+  }
+
   add(pattern: string): PatternEntry {
     const entry = new PatternEntry(pattern, this.#sequence++)
     this.#entries.set(pattern, entry)

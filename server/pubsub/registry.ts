@@ -125,9 +125,9 @@ export class Registry {
     return this.#patterns.get(pattern)?.isDropped ?? false
   }
 
-  /** The patterns with at least one subscriber, in the order in which they came. */
-  patterns(): IterableIterator<PatternEntry> {
-    return this.#patterns.entries()
+  /** The patterns with at least one subscriber, in the order in which they came. @param channel Only those that may match it, in any order. */
+  patterns(channel?: string): IterableIterator<PatternEntry> {
+    return channel === undefined ? this.#patterns.entries() : this.#patterns.candidates(channel)
   }
 
   /**

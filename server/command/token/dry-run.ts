@@ -80,7 +80,7 @@ export async function fleetDryRun(
   }
   const typed = { ...order, beforeMs }
   const orders = ordersOf(read).map((each) => ({ ...each, beforeMs }))
-  let sessions = orders.flatMap((order) => server.tokens.revocation.targets(order)).length
+  let sessions = orders.flatMap((each) => server.tokens.revocation.targets(each)).length
   let holders = holdersOf(server, orders)
   const missing: string[] = []
   for (const each of results) {

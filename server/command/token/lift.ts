@@ -16,7 +16,7 @@ import { finish, revokerOf } from './change.ts'
 
 const LIFT_NOT_DURABLE = 'MISCONF revocation is lifted but not durable'
 
-const MAY_BE_MERGED = ". If it was merged, it still applies: list the revocations again"
+const MAY_BE_MERGED = '. If it was merged, it still applies: list the revocations again'
 
 /** TOKEN UNREVOKE <id> [WAIT <n|ALL> <ms>]. */
 export function unrevoke(context: CommandContext, request: Request): void | Promise<Completion> {

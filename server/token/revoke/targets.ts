@@ -234,7 +234,7 @@ export function reachedOf(
     }
   }
   const meter = { steps: 0 }
-  for (const entry of registry.patterns()) {
+  for (const entry of registry.patterns(glob.isLiteral ? glob.literalHead : undefined)) {
     if (entry.glob.mayOverlap(glob, meter)) add(entry.subscribers())
   }
   return names > 1 ? [...new Set(found)] : found
