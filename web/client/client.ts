@@ -547,7 +547,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
    * Takes a notice of the server about the token of this connection.
    *
    * @param name `accepted` (user, ms left), `granted`, `expiring` (ms left), `expired` (ms of grace), `revoked` (channel, message),
-   *   `recheck`, `outdated`, `removed`; servers may have others.
+   *   `recheck`, `outdated` (ms to wait), `removed`; servers may have others.
    */
   #noticed(name: string, first: RespValue, second: RespValue): void {
     if (name === 'accepted') {
@@ -576,6 +576,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     } else if (name === 'outdated') {
       this.#connection.tokens.isOutdated = true
       this.#connection.tokens.isUnannounced = false
+      this.#connection.access.holdBack(Number(first))
       this.#connection.access.refresh('revoked')
     } else if (name === 'removed') {
       this.#connection.tokens.removed()

@@ -36,7 +36,8 @@ export function admit(server: Services, orders: readonly RevocationOrder[]): Adm
     const isMerged = isChannelRecheck(order) ? mergesRechecks : merges && isSubjectCutoff(order)
     let summary = isMerged ? summaryOfRepeats(table, order, nowMs) : undefined
     if (!summary && table.usageOf(quota) >= 1) {
-      summary = merges && quota === 'routine' ? summaryOfCrowded(table, nowMs) : undefined
+      if (isMerged) summary = summaryAtLimit(table, table.subjects.repeatsOf(order), nowMs)
+      if (merges && quota === 'routine') summary ??= summaryOfCrowded(table, nowMs)
       if (!summary) return quota
     }
     if (summary) summaries.push(summary)
@@ -59,7 +60,18 @@ function summaryOfRepeats(
 ): Summary | undefined {
   const repeats = mergeable(table, table.subjects.repeatsOf(order))
   const merged = isRecent(order, nowMs) ? repeats : repeats.filter((each) => hasRunOut(each, nowMs))
-  return summaryOf(subjectNameOf(order) ?? '', merged)
+  return summaryOf(merged)
+}
+
+/** To make room, a summary may give provisional tokens more time, unless they have expired. */
+function summaryAtLimit(
+  table: RevocationTable,
+  records: readonly Revocation[],
+  nowMs: number,
+): Summary | undefined {
+  const merged = mergeable(table, records)
+  const summary = summaryOf(merged)
+  return summary && !merged.some((each) => revives(summary, each, nowMs)) ? summary : undefined
 }
 
 /** Merges all but the newest cutoff of some subject. That may reject its older tokens altogether, which is safer than a failed removal. */
@@ -73,8 +85,8 @@ function summaryOfCrowded(table: RevocationTable, nowMs: number): Summary | unde
     const older = records.sort((one, other) => one.atMs - other.atMs).slice(0, -1)
     for (const issuer of new Set(older.map((each) => each.issuer))) {
       const merged = older.filter((each) => each.issuer === issuer)
-      const summary = summaryOf(subject, merged)
-      if (summary && !merged.some((each) => revives(summary, each, nowMs))) return summary
+      const summary = summaryAtLimit(table, merged, nowMs)
+      if (summary) return summary
     }
   }
   return undefined

@@ -473,10 +473,11 @@ export class Enforcement {
     // The session may have logged in with a later token since it was found.
     if (!overlay || client.closed || !isInScope(record, grant)) return
     const isRecheck = purposeOf(record) === 'recheck'
-    // First, so that the client does not take the loss for a denial.
-    if (isRecheck) this.#sessions.settle(client)
+    const staysOpen = isRecheck && client.followsRechecks
+    // First, so that the client does not take the loss for a denial. A large room reaches the token route no faster than if it were closed.
+    if (isRecheck) this.#sessions.settle(client, staysOpen ? this.#returns.next() : undefined)
     client.blocked?.wake()
-    const hasLost = this.dropLost(client, text, isRecheck && client.followsRechecks)
+    const hasLost = this.dropLost(client, text, staysOpen)
     if (client.closed) return
     // Also closes an open share, which would let a pattern's messages through in this turn.
     client.output.dropQueued((_kind, _name, channel) => !overlay.mayReceive(channel))

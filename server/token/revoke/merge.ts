@@ -6,6 +6,7 @@
 
 import { SUMMARY_REASONS, summaryKindOf } from '../../../shared/protocol/texts.ts'
 import type { Revocation, RevocationOrder } from './revocation.ts'
+import { subjectNameOf } from './user-pair.ts'
 
 /** A summary that has no id yet. */
 export type Summary = RevocationOrder & Pick<Revocation, 'atMs' | 'hit'>
@@ -48,7 +49,7 @@ export function absorbs(summary: Revocation, record: Revocation): boolean {
  *
  * @returns Undefined if that would save nothing.
  */
-export function summaryOf(subject: string, records: readonly Revocation[]): Summary | undefined {
+export function summaryOf(records: readonly Revocation[]): Summary | undefined {
   const last = records.at(-1)
   if (last === undefined || records.length < 2) return undefined
   const max = (field: 'beforeMs' | 'expiresAtMs' | 'atMs'): number =>
@@ -62,7 +63,8 @@ export function summaryOf(subject: string, records: readonly Revocation[]): Summ
     reason: SUMMARY_REASONS.repeats,
   }
   if (records.every((record) => isRepeat(record, last) && !isWidened(record))) return summary
-  const signOut = { kind: 'sub', target: subject, scope: undefined, only: undefined } as const
+  const target = subjectNameOf(last) ?? ''
+  const signOut = { kind: 'sub', target, scope: undefined, only: undefined } as const
   return {
     ...summary,
     ...signOut,

@@ -112,8 +112,8 @@ export interface LiveSessions {
   readonly index: SessionIndex
   clients(): Iterable<Client>
   grantOf(client: Client): CompiledGrant | undefined
-  /** Applies a new revocation that leaves a session open, but may call for another token. */
-  settle(client: Client): void
+  /** Applies a new revocation that leaves a session open, but may call for another token. @param waitMs Before it asks for one. */
+  settle(client: Client, waitMs?: number): void
 }
 
 /**

@@ -24,7 +24,7 @@ const TOKEN = 'token'
  * RESP3 pushes that tell a session about its token. Times are whole milliseconds.
  *
  * `accepted <user> <ms left>`, `expiring <ms left>`, `expired <grace ms>`, `revoked <channel or empty> <message>`,
- * `recheck`, `outdated`, `removed`, `granted`, `limits <bytes> <arguments>`, `try <runs> <default roles>`.
+ * `recheck`, `outdated [<wait ms>]`, `removed`, `granted`, `limits <bytes> <arguments>`, `try <runs> <default roles>`.
  */
 export const tokenPushes = {
   /** @param user Byte string. */
@@ -43,7 +43,8 @@ export const tokenPushes = {
   /** The close that follows is for a recheck. */
   recheck: (): Buffer => encodePush(3, [TOKEN, 'recheck']),
   /** A recheck has taken a channel from the token, and a new one may have it. */
-  outdated: (): Buffer => encodePush(3, [TOKEN, 'outdated']),
+  outdated: (waitMs?: number): Buffer =>
+    encodePush(3, [TOKEN, 'outdated', ...(waitMs === undefined ? [] : [waitMs])]),
   /** A removal has taken a channel from the token. An extension of the token cannot regain it. */
   removed: (): Buffer => encodePush(3, [TOKEN, 'removed']),
   /** The session may do more than before: what was denied may be tried again. */

@@ -53,7 +53,7 @@ export class TokenSessions {
       index: this.#index,
       clients: () => this.#index.all(),
       grantOf: (client) => this.grantOf(client),
-      settle: (client) => this.#settle(client),
+      settle: (client, waitMs) => this.#settle(client, waitMs),
     })
     parts.clients.onClosed((client) => this.end(client))
     parts.users.onChange((changes) => this.#usersChanged(changes))
@@ -139,12 +139,12 @@ export class TokenSessions {
     }
   }
 
-  #settle(client: Client): void {
+  #settle(client: Client, waitMs?: number): void {
     const session = this.#sessions.get(client)
     if (!session || client.closed) return
     this.#notifyOfRemoval(client)
     // Clients up to 0.4.0 know only this request to refresh.
-    if (this.#notifyIfOutdated(client, session))
+    if (this.#notifyIfOutdated(client, session, waitMs))
       session.expiring(session.grant.expiresAtMs - this.#parts.clock.wallMs())
     if (!this.revocations.settling.provisional(session.grant)) return
     const life = this.#lifeOf(session.grant, session)
@@ -163,10 +163,10 @@ export class TokenSessions {
     if (grant && this.revocations.settling.hasRemoval(grant)) tell(client, tokenPushes.removed())
   }
 
-  #notifyIfOutdated(client: Client, session: Session): boolean {
+  #notifyIfOutdated(client: Client, session: Session, waitMs?: number): boolean {
     if (session.isOutdated || !this.revocations.settling.isOutdated(session.grant)) return false
     session.isOutdated = true
-    tell(client, tokenPushes.outdated())
+    tell(client, tokenPushes.outdated(waitMs))
     return true
   }
 

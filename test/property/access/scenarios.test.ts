@@ -531,3 +531,16 @@ describe.each(MODES)('while the lookup of doc:1 fails, on %s', (_, options) => {
     expect(views[0].status).toBe('live')
   })
 })
+
+test('the pages of a large room reach the token route at 500 a second after its recheck', async () => {
+  const world = new World()
+  const pages = Array.from({ length: 300 }, (_, at) => world.page(`user${at}`))
+  for (const page of pages) page.open('doc:1')
+  await pass(5)
+  await finished(world.hosts[0].recheckChannel('doc:1'))
+  const asked = () => pages.filter(({ requests }) => requests.length > 1).length
+  await pass(0.4)
+  expect(asked()).toBeLessThanOrEqual(200)
+  await pass(1)
+  expect([asked(), statusesOf(...pages)]).toEqual([300, ['live']])
+})

@@ -96,6 +96,8 @@ export class Access {
   #attempt = 0
   /** When the service was last down, and so could not take a recheck. */
   #outageAt = -1
+  /** The server has asked for no request before this time, by `elapsedMs`. */
+  #notBeforeMs = NOW
   #hasChanged = false
 
   constructor(parts: AccessParts) {
@@ -128,6 +130,11 @@ export class Access {
     if (this.#refresh?.attempt) this.#refresh.since = this.tokens.answer.issued
     else this.#planRefresh(reason, NOW)
     this.advance()
+  }
+
+  /** Delays all requests but those of the application, so that the pages of a large room do not reach the route at once. */
+  holdBack(waitMs: number): void {
+    if (waitMs > 0) this.#notBeforeMs = this.#nowMs + waitMs
   }
 
   outage(): void {
@@ -204,6 +211,13 @@ export class Access {
     const cause = CAUSES.find((each) => this.#dueMs.get(each) === dueMs)
     if (dueMs !== NOW) this.#shared.release()
     if (!cause || dueMs === Infinity) return
+    if (cause !== 'requested' && nowMs < this.#notBeforeMs) {
+      this.#timer = this.#parts.environment.clock.after(this.#notBeforeMs - nowMs, () => {
+        this.#notBeforeMs = NOW
+        this.advance()
+      })
+      return
+    }
     const waitMs = Math.max(
       dueMs === NOW ? this.#shared.claim(nowMs, TURN_WAITS_MS[cause]) : dueMs - nowMs,
       0,

@@ -156,3 +156,13 @@ test('making room at the limit revives no provisional token', async () => {
     'expired',
   )
 })
+
+test('at the limit, repeats from a slow clock still make room for each other', async () => {
+  const { server, token } = revocable(MERGING)
+  const table = server.tokens.revocations
+  vi.spyOn(table, 'usageOf').mockImplementation(() => table.size / 2)
+  for (let at = 0; at < 20; at++) {
+    server.clock.advance(5_000)
+    expect(await token(`REVOKE SUB 42 BEFORE ${server.clock.wallMs() - 6_000}`)).toBe(':0\r\n')
+  }
+})
