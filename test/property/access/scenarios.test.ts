@@ -544,3 +544,19 @@ test('the pages of a large room reach the token route at 500 a second after its 
   await pass(1)
   expect([asked(), statusesOf(...pages)]).toEqual([300, ['live']])
 })
+
+test.each([1, 2, 3, 4])(
+  'a tab with a token function regains its rechecked channel beside a tab with authorize (seed %i)',
+  async (seed) => {
+    const world = new World({ seed })
+    const token = async () => (await world.post('ann', { channels: names(2) })).text
+    const views = []
+    for (const [at, options] of [{ token }, {}].entries()) {
+      views.push(world.page('ann', { share: 'tabs', ...options }).open(`order:${at + 1}`))
+      await pass(3)
+    }
+    await finished(world.hosts[0].recheckChannel('order:1'))
+    await pass(30)
+    expect(views.map(({ status }) => status)).toEqual(['live', 'live'])
+  },
+)

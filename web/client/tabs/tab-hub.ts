@@ -64,6 +64,8 @@ interface Tab {
   readonly reader: RespReader
   /** Byte strings. */
   readonly names: Record<Space, Set<string>>
+  /** Channels that the server has taken from it. After a recheck, another tab's token must ask for them too. */
+  readonly lost: Set<string>
   isOpen: boolean
   /** It publishes with `retry`. */
   hasOutbox?: true
@@ -113,7 +115,14 @@ export class TabHub {
       shard: new Set<string>(),
       follow: new Set<string>(),
     }
-    const tab: Tab = { port, reader: new RespReader(), names, isOpen: false, untakenBytes: 0 }
+    const tab: Tab = {
+      port,
+      reader: new RespReader(),
+      names,
+      lost: new Set(),
+      isOpen: false,
+      untakenBytes: 0,
+    }
     const handlers = this.#handlersOf(tab)
     port.post({ type: 'hello', lock: this.#lock })
     return {
@@ -252,7 +261,7 @@ export class TabHub {
     const keys = [...this.#tabs].flatMap((other) => {
       const { channel, shard, follow } = other.names
       if (other === tab || this.#tokens.hasReported(other)) return []
-      return [...channel, ...shard, ...follow, ...this.#watchedBy(other)]
+      return [...channel, ...shard, ...follow, ...other.lost, ...this.#watchedBy(other)]
     })
     const reported = view.names[0]?.map((name) => byteString(utf8Bytes(name))) ?? []
     const channels = [...new Set([...keys, ...reported])].map(bytesOfString)
@@ -366,6 +375,7 @@ export class TabHub {
 
   #unsubscribe(tab: Tab, kind: Space, key: string): void {
     tab.names[kind].delete(key)
+    tab.lost.delete(key)
     if (kind === 'follow') this.#feeds?.remove(tab, key)
     if (this.#isWanted(kind, key)) this.#confirmInOrder(tab, kind, key)
     else this.#leaveNames(kind, [bytesOfString(key)], (push) => this.#answer(tab, push))
@@ -423,6 +433,7 @@ export class TabHub {
       for (const tab of this.#tabs) {
         if (!tab.names[subscriptionKind].has(key)) continue
         if (isLost) tab.names[subscriptionKind].delete(key)
+        if (isLost && subscriptionKind !== 'pattern') tab.lost.add(key)
         this.#send(tab, bytes)
       }
     }
