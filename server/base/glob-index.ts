@@ -11,20 +11,25 @@ type Head = Pick<Glob, 'literalHead' | 'isLiteral'>
  */
 export class GlobIndex<V extends object> {
   readonly #values = new MultiMap<string, V>()
-  readonly #keys = new SortedList<string>((one, other) => (one < other ? -1 : Number(one > other)))
+  readonly #keys: SortedList<string> | undefined
   /** The number of patterns by the length of their head. */
   readonly #headLengths = new Map<number, number>()
 
+  /** @param isSorted Makes a search for a pattern cheap, and each change dearer. Otherwise that search reads all keys. */
+  constructor(isSorted: boolean) {
+    if (isSorted) this.#keys = new SortedList((a, b) => (a < b ? -1 : Number(a > b)))
+  }
+
   add(glob: Head, value: V): void {
     const key = keyOf(glob)
-    if (this.#values.add(key, value) === 1) this.#keys.add(key)
+    if (this.#values.add(key, value) === 1) this.#keys?.add(key)
     this.#count(glob, 1)
   }
 
   /** Call once for each {@link add}. */
   delete(glob: Head, value: V): void {
     const key = keyOf(glob)
-    if (this.#values.delete(key, value) === 0) this.#keys.delete(key)
+    if (this.#values.delete(key, value) === 0) this.#keys?.delete(key)
     this.#count(glob, -1)
   }
 
@@ -45,10 +50,11 @@ export class GlobIndex<V extends object> {
   }
 
   #findBelow(head: string, test: (value: V) => boolean): V | undefined {
-    for (const key of this.#keys.from((each) => each >= head)) {
-      if (!key.startsWith(head)) break
-      const found = this.#findAt(key, test)
-      if (found) return found
+    for (const key of this.#keys?.from((each) => each >= head) ?? this.#values.keys()) {
+      if (key.startsWith(head)) {
+        const found = this.#findAt(key, test)
+        if (found) return found
+      } else if (this.#keys) break
     }
     return undefined
   }

@@ -24,18 +24,25 @@ export class MultiMap<K, V extends object> {
     return this.#values.size
   }
 
+  keys(): IterableIterator<K> {
+    return this.#values.keys()
+  }
+
   get(key: K): readonly V[] | ReadonlySet<V> {
     return this.#get(key)
   }
 
   /** @returns The number of the key's values. */
   add(key: K, value: V): number {
-    const known = this.#get(key)
-    return known instanceof Set ? known.add(value).size : this.#set(key, known.concat(value))
+    const known = this.#values.get(key)
+    if (known instanceof Set) return known.add(value).size
+    if (known === undefined) return this.#set(key, [value])
+    return this.#set(key, Array.isArray(known) ? known.concat([value]) : [known, value])
   }
 
   /** @returns The number of the key's values. */
   delete(key: K, value: V): number {
+    if (this.#values.get(key) === value) return this.#set(key, [])
     const known = this.#get(key)
     if (known instanceof Set) {
       known.delete(value)

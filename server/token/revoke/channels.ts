@@ -30,7 +30,7 @@ export function globsOf({ allChannels, channels }: Selector): readonly Glob[] {
 
 /** The revocations of channels in force, and which channels each session loses by them. */
 export class RevokedChannels {
-  readonly #byTarget = new GlobIndex<Revocation>()
+  readonly #byTarget = new GlobIndex<Revocation>(true)
   readonly #byCutoff = new SortedList<Revocation>(byCutoff, cutoffOf)
   /** Every removal from a room adds one of these, so they are kept apart and cost other subjects nothing. */
   readonly #bySubject: SubjectIndex

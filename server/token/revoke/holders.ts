@@ -7,8 +7,8 @@ import { globsOf } from './channels.ts'
 
 /** Token sessions by the channels that their tokens grant, for any command. */
 export class ChannelHolders {
-  /** Sessions share selectors, so the channels of a role are indexed once. */
-  readonly #selectors = new GlobIndex<Selector>()
+  /** Sessions share selectors, so the channels of a role are indexed once. Logins far outnumber rechecks of a pattern. */
+  readonly #selectors = new GlobIndex<Selector>(false)
   readonly #clients = new MultiMap<Selector, Client>()
 
   add(client: Client, selectors: Selectors): void {

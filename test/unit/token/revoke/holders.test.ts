@@ -41,15 +41,13 @@ test('a recheck follows the edits of a role, also for sessions that share it', a
   expect(client.read()).toContain('outdated')
 })
 
-test.each(['nobody:1', 'nobody:*', 'nobody:\\*'])(
+test.each(['nobody:1', 'nobody:\\*'])(
   'a recheck of %s and its expiry cost no more with more sessions',
   async (target) => {
     const costWith = async (count) => {
       const { server, admin, session } = revocable()
       for (let at = 0; at < count; at++) {
         const client = await session({ channels: [`doc:${at}`, `user:${at}:*`] })
-        // A pattern still scans the subscribed names.
-        if (target === 'nobody:*') continue
         client.send('SUBSCRIBE', `doc:${at}`)
         client.send('PSUBSCRIBE', `user:${at}:*`)
       }
