@@ -18,12 +18,12 @@ export class SortedList<T> {
   /** None is empty. */
   readonly #blocks: T[][] = []
 
-  readonly #rankOf: (item: T) => number
-  /** A rank between each two blocks. Searching these reads no item, each of which is a cache miss in a large list. */
+  readonly #rankOf: ((item: T) => number) | undefined
+  /** A rank between each two blocks, if items have ranks. Searching these reads no item, each of which is a cache miss in a large list. */
   readonly #bounds: number[] = []
 
   /** @param compare Zero only for the same item. @param rankOf The number that `compare` sorts by first, if there is one. */
-  constructor(compare: (a: T, b: T) => number, rankOf: (item: T) => number = () => 0) {
+  constructor(compare: (a: T, b: T) => number, rankOf?: (item: T) => number) {
     this.#compare = compare
     this.#rankOf = rankOf
   }
@@ -39,7 +39,7 @@ export class SortedList<T> {
     if (index === block.length) block.push(item)
     else block.splice(index, 0, item)
     if (block.length <= MAX_BLOCK_ITEMS) return
-    this.#bounds.splice(at, 0, this.#rankOf(block[MAX_BLOCK_ITEMS / 2] as T))
+    if (this.#rankOf) this.#bounds.splice(at, 0, this.#rankOf(block[MAX_BLOCK_ITEMS / 2] as T))
     this.#blocks.splice(
       at,
       1,
@@ -94,6 +94,7 @@ export class SortedList<T> {
 
   /** {@link #seek} among the blocks that can hold an item. */
   #seekNear(item: T, passes: (item: T) => boolean): [at: number, index: number] {
+    if (this.#rankOf === undefined) return this.#seek(passes)
     const [bounds, rank] = [this.#bounds, this.#rankOf(item)]
     const first = firstIndex(bounds.length, (at) => (bounds[at] as number) >= rank)
     const last = firstIndex(bounds.length, (at) => (bounds[at] as number) > rank)
