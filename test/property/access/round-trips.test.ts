@@ -35,12 +35,15 @@ const sendAll = (names) =>
   )
 
 /** Counts from the moment when the page learns of it. */
-const after = (event) =>
+const after = (event, idleMs = 0) =>
   onPage(async (_page, world, views) => {
+    await pass(idleMs / 1000)
     void event(world)
     await pass(ONE_WAY_MS / 1000)
     return roundTrips(live(views))
   })
+
+const recheckChannel = (world) => world.hosts[0].recheckChannel('doc:a')
 
 /** The round trips with this server, and with one that lacks `TRY`; then the token requests, which are the same with both. */
 const ROWS = [
@@ -120,7 +123,9 @@ const ROWS = [
   ],
   ['a reconnect', 2, 4, 1, after((world) => world.cut())],
   ['a recheck', 3, 5, 2, after((world) => world.hosts[0].recheck('ann'))],
-  ['a recheck of a channel', 5, 5, 2, after((world) => world.hosts[0].recheckChannel('doc:a'))],
+  ['a recheck of a channel', 3, 3, 2, after(recheckChannel, ONE_WAY_MS)],
+  // With TRY, the page is live before the server has its `PING respcast-recheck`, so it reconnects.
+  ['a recheck of a channel that has just opened', 5, 3, 2, after(recheckChannel)],
 ]
 
 describe.each(ROWS)('%s', (_name, count, countWithoutTry, requests, run, options) => {
