@@ -42,9 +42,10 @@ test('removeMember takes a name with * literally if a token on another gateway g
   const page = connect({ token: await backend.token(user, grants), codec: 'json' })
   const algebra = subscribe('algebra', page)
   await algebra.expectStatus('live')
-  await expect(backend.removeMember(channel('al*'), user)).rejects.toMatchObject({
+  await expect(backend.raw.removeMember(channel('al*'), user)).rejects.toMatchObject({
     argument: 'channel',
   })
+  expect(await backend.removeMember(channel('al*'), user)).toMatchObject({ sessions: 0 })
   await page.publish(channel('a*'), 'allowed')
   await backend.removeMember(channel('a*'), user)
   await expect(page.subscribe(channel('a*')).ready).rejects.toMatchObject({ causeCode: 'NOPERM' })
