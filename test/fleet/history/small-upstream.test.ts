@@ -101,20 +101,25 @@ test.each([1, 40])(
       const lists = await Promise.all(rooms.map((room) => gateway.ask(`XRANGE ${room} - +`)))
       return lists.flat().length
     }
+    // A lowered limit applies only after a check-in.
+    const sweepTwice = async () => {
+      for (let count = 0; count < 3; count++) {
+        const beat = await state('beat')
+        await eventually(() => state('beat')).toBeGreaterThan(beat)
+      }
+    }
     await publish(800, 10_000)
     await gateway.stop()
     await fleet.upstream.ask('CONFIG', 'SET', 'maxmemory', '25mb')
     await gateway.start()
-    // Two sweeps under the lowered limit.
-    for (let count = 0; count < 3; count++) {
-      const beat = await state('beat')
-      await eventually(() => state('beat')).toBeGreaterThan(beat)
-    }
+    await sweepTwice()
     expect([await kept(), gateway.warnings(/evicting/)]).toEqual([800, []])
 
     await publish(30, 10)
-    await publish(100, 10_000)
+    // One write each: a batch larger than a channel evicts it whole, with its small message.
+    for (let count = 0; count < 100; count++) await publish(1, 10_000)
     await gateway.restart()
+    await sweepTwice()
     expect(await kept()).toBe(829)
     await publish(5, 10_000)
     await eventually(() => gateway.warnings(/evicting for history-max-memory/)).toHaveLength(1)
