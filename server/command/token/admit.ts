@@ -59,7 +59,9 @@ function summaryOfRepeats(
   nowMs: number,
 ): Summary | undefined {
   const repeats = mergeable(table, table.subjects.repeatsOf(order))
-  const merged = isRecent(order, nowMs) ? repeats : repeats.filter((each) => hasRunOut(each, nowMs))
+  const merged = isRecent(order, repeats, nowMs)
+    ? repeats
+    : repeats.filter((each) => hasRunOut(each, nowMs))
   return summaryOf(merged)
 }
 

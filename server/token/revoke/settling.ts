@@ -49,9 +49,14 @@ export function settles<Order extends RevocationOrder>(
   return isSubjectCutoff(order) || purposeOf(order) === 'recheck'
 }
 
-/** Reports whether an order's cutoff is the current time, as far as clocks agree. */
-export function isRecent({ beforeMs = 0 }: RevocationOrder, nowMs: number): boolean {
-  return beforeMs >= nowMs - SKEW_MS
+/** Reports whether an order's cutoff is the current time, by the server's clock or by the one that dated the earlier records. */
+export function isRecent(
+  order: RevocationOrder,
+  earlier: readonly Times[],
+  nowMs: number,
+): boolean {
+  const lagMs = nowMs - (order.beforeMs ?? 0)
+  return lagMs <= SKEW_MS || earlier.every(({ atMs, beforeMs = 0 }) => lagMs <= atMs - beforeMs)
 }
 
 /** Reports whether the provisional tokens of a record have expired. */

@@ -157,6 +157,15 @@ test('making room at the limit revives no provisional token', async () => {
   )
 })
 
+test('repeats from a slow clock are merged at once', async () => {
+  const { server, token } = revocable(MERGING)
+  for (let at = 0; at < 5; at++) {
+    server.clock.advance(1_000)
+    await token(`REVOKE SUB 42 BEFORE ${server.clock.wallMs() - 20_000}`)
+  }
+  expect(server.tokens.revocations.size).toBe(2)
+})
+
 test('at the limit, repeats from a slow clock still make room for each other', async () => {
   const { server, token } = revocable(MERGING)
   const table = server.tokens.revocations
