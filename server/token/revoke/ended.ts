@@ -84,7 +84,7 @@ export class EndedRevocations {
       merged.set(issuer, joined(record, merged.get(issuer), issuer))
     }
     for (const record of merged.values()) {
-      // With the expiry of a record that has ended early, it would be in force.
+      // With the expiry of a record that has ended early, it would be in effect.
       const expiresAtMs = Math.min(record.expiresAtMs ?? 0, Math.floor(nowMs))
       this.#insert({ ...record, expiresAtMs, id: this.#newId() })
     }
