@@ -62,7 +62,7 @@ export class SessionIndex {
     this.#holders.add(client, after.user.selectors)
   }
 
-  /** @param grant The one that the session was added with. */
+  /** @param grant The one from the last {@link add} or {@link regrant}. */
   delete(client: Client, grant: CompiledGrant): void {
     eachName(grant, (kind, name) => {
       if (kind !== 'all' && !isOfSigner(kind)) this.#byKind[kind].delete(name, client)
