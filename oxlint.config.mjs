@@ -17,7 +17,7 @@ export const LAYERS = {
   // Backends import it on any runtime, so it has no Node.js module.
   library: ['ai', 'jose'],
   base: ['node:fs', 'node:net', 'pino'],
-  storage: ['node:crypto', 'node:fs', 'node:os', 'node:path', 'node:zlib'],
+  storage: ['node:crypto', 'node:fs', 'node:os', 'node:path', 'node:worker_threads', 'node:zlib'],
   audit: ['node:fs', 'node:path'],
   resp: [],
   config: ['node:child_process', 'node:fs', 'node:os', 'node:path'],
@@ -69,9 +69,11 @@ export const LAYERS = {
     'node:os',
     'node:path',
     'node:tls',
+    'node:worker_threads',
     'ws',
   ],
   'embed.ts': ['fastify', 'fastify-plugin'],
+  'edge.ts': [],
   cli: [
     'node:cluster',
     'node:crypto',

@@ -1,5 +1,6 @@
 import {
   closeSync,
+  existsSync,
   fstatSync,
   futimesSync,
   ftruncateSync,
@@ -15,6 +16,7 @@ import {
 import { stat } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { basename, dirname, join } from 'node:path'
+import { isMainThread } from 'node:worker_threads'
 import { sleep, type Clock, type Timer } from '../base/clock.ts'
 import { RespcastError } from '../base/errors.ts'
 import { isDiskFull } from './files.ts'
@@ -48,6 +50,8 @@ interface Holder {
   readonly sinceMs: number
   /** See {@link LockOptions}. Absent if an earlier release holds it. */
   readonly group?: string
+  /** The kernel's id of a worker thread, which can be terminated while its process lives on. Absent for the main thread. */
+  readonly thread?: number | undefined
 }
 
 /** `unknown`: on another machine, in another container, or its file is not whole. */
@@ -89,7 +93,7 @@ interface LockParts extends LockOptions {
  * where a stale file is deleted and made again.
  *
  * A holder in the same PID namespace of the same boot is looked up in /proc by PID and start time, so that a lock outlives
- * neither SIGKILL nor the reuse of its PID. One in another container or on another machine shows that it lives by touching
+ * neither SIGKILL, the reuse of its PID, nor its thread. One in another container or on another machine shows that it lives by touching
  * its file. Others watch whether the time of the file *changes*, by their own monotonic clock, so that no clock has to be
  * right. A holder that was suspended for longer than that finds its file gone, and {@link confirm} keeps it from writing.
  */
@@ -398,10 +402,11 @@ function self(clock: Clock): Holder {
     pid: process.pid,
     host: hostname(),
     boot: readText('/proc/sys/kernel/random/boot_id').trim(),
-    namespace: readNamespace(),
+    namespace: readLink('/proc/self/ns/pid'),
     start: startOf(process.pid).start,
     startedMs: Math.floor(sinceMs - process.uptime() * 1000),
     sinceMs,
+    thread: isMainThread ? undefined : Number(basename(readLink('/proc/thread-self'))) || undefined,
   }
 }
 
@@ -409,7 +414,11 @@ function judge(holder: Holder | undefined, here: Holder): Verdict {
   if (!holder) return 'unknown'
   if (holder.boot !== here.boot || holder.namespace !== here.namespace) return 'unknown'
   const { text, start } = startOf(holder.pid)
-  if (here.start !== '' && text !== '') return start === holder.start ? 'alive' : 'gone'
+  if (here.start !== '' && text !== '') {
+    const { pid, thread = pid } = holder
+    const hasThread = thread === pid || existsSync(`/proc/${pid}/task/${thread}`)
+    return start === holder.start && hasThread ? 'alive' : 'gone'
+  }
   // Without /proc, or where it hides the processes of others, a PID proves nothing but an end.
   return holder.host !== here.host || isRunning(holder.pid) ? 'unknown' : 'gone'
 }
@@ -444,9 +453,9 @@ function readText(path: string): string {
   }
 }
 
-function readNamespace(): string {
+function readLink(path: string): string {
   try {
-    return readlinkSync('/proc/self/ns/pid')
+    return readlinkSync(path)
   } catch {
     return ''
   }
