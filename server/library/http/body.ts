@@ -1,4 +1,4 @@
-import { webRequestOf, type ServerRequest } from './incoming.ts'
+import { requestOf, webRequestOf, type ServerRequest } from './incoming.ts'
 
 type Chunks = AsyncIterable<Uint8Array> | readonly Uint8Array[]
 
@@ -20,8 +20,9 @@ export function bodyOf(incoming: unknown, isShared = false): Body {
     // Cancelling one branch of a cloned body would wait for the other.
     return { unread: body && isShared ? chunksOf(body.getReader()) : ((body ?? []) as Chunks) }
   }
+  const stream = Object(requestOf(incoming)) as ServerRequest & Chunks
+  if (stream.readableDidRead === false) return { unread: stream }
   const node = Object(incoming) as ServerRequest & { readonly rawBody?: unknown }
-  if (node.readableDidRead === false) return { unread: incoming as Chunks }
   const raw = [node.rawBody, node.body].find((each) => each instanceof Uint8Array)
   return { raw, ...('body' in node && { parsed: node.body }) }
 }

@@ -21,8 +21,10 @@ interface Wrapper {
   readonly request?: unknown
   /** Fastify. */
   readonly raw?: unknown
-  /** Hono and Koa. */
+  /** Hono, Koa and h3 2. */
   readonly req?: { readonly raw?: unknown }
+  /** h3 1, as in Nuxt. */
+  readonly node?: { readonly req?: unknown }
   /** Hono on Node.js. */
   readonly env?: { readonly incoming?: unknown }
   /** SvelteKit on Node.js. */
@@ -32,12 +34,14 @@ interface Wrapper {
 /** The standard `Request` in a handler's argument. */
 export function webRequestOf(incoming: unknown): Request | undefined {
   const { request, req } = Object(incoming) as Wrapper
-  return [incoming, request, req?.raw].find((each): each is Request => 'bodyUsed' in Object(each))
+  return [incoming, request, req?.raw, req].find(
+    (each): each is Request => 'bodyUsed' in Object(each),
+  )
 }
 
 function nodeRequestOf(incoming: unknown): NodeRequest | undefined {
-  const { raw, req, env, platform } = Object(incoming) as Wrapper
-  return [incoming, raw, req, env?.incoming, platform?.req].find(
+  const { raw, req, node, env, platform } = Object(incoming) as Wrapper
+  return [incoming, raw, node?.req, req, env?.incoming, platform?.req].find(
     (each): each is NodeRequest => 'httpVersion' in Object(each),
   )
 }
@@ -53,7 +57,9 @@ export interface ServerRequest {
 
 /** The object that has the method, the URL and the headers. */
 export function requestOf(incoming: unknown): Request | ServerRequest {
-  return webRequestOf(incoming) ?? (incoming as ServerRequest)
+  const { node } = Object(incoming) as Wrapper
+  const inner = 'httpVersion' in Object(node?.req) ? node?.req : incoming
+  return webRequestOf(incoming) ?? (inner as ServerRequest)
 }
 
 /** Returns a header's value. @param name In lower case. */
