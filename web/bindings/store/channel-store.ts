@@ -68,7 +68,8 @@ export interface ChannelSnapshot<Value> extends ChannelState<Value> {
   readonly position: string | undefined
 }
 
-type ItemOf<Value> = Value extends readonly (infer Item)[] ? Item : never
+/** The items of a value that is an array. */
+export type ItemOf<Value> = Value extends readonly (infer Item)[] ? Item : never
 
 /** Reaction to messages and gaps. */
 export interface ChannelReaction<Data, Value> {

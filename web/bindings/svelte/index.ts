@@ -12,6 +12,7 @@ import type {
   ChannelOptions,
   ChannelSnapshot,
   FollowOptions,
+  ItemOf,
 } from '../store/channel-store.ts'
 import type { PresenceResult, PresenceStoreOptions } from '../store/presence-store.ts'
 import type { AnyEventSender, EventSender, PublishSnapshot } from '../store/publish-store.ts'
@@ -37,6 +38,11 @@ import type { MaybeStore, ReadableStore } from './stores.ts'
 /** Undefined or null: not known yet. */
 type Name = MaybeStore<Bytes | null | undefined>
 
+/** TypeScript types the callbacks within `toStore(() => …)` before it has inferred `Value`. An item then has the type of a message's data. */
+interface StoredOptions<Data, Value> extends Omit<ChannelOptions<Data, Value>, 'itemKey'> {
+  itemKey?(item: [ItemOf<Value>] extends [never] ? Data : ItemOf<Value>): unknown
+}
+
 const UNREAD =
   'Respcast: a subscription() is inactive until its store is read. Use it in the markup, as in {$orders.error}'
 
@@ -44,7 +50,9 @@ const UNREAD =
 export function channel<Of extends ChannelName, Value = Message<ChannelData<Of>> | undefined>(
   client: MaybeStore<AnyClient>,
   name: IfDeclared<MaybeStore<NameArgument<Of>>, never>,
-  options?: MaybeStore<ChannelOptions<NoInfer<ChannelData<Of>>, Value>>,
+  options?:
+    | ChannelOptions<NoInfer<ChannelData<Of>>, Value>
+    | ReadableStore<StoredOptions<NoInfer<ChannelData<Of>>, Value>>,
 ): ReadableStore<ChannelSnapshot<Value>>
 /** With `from` or `latest`, each message has a position. */
 export function channel<Data = unknown, Value = RecordedMessage<Data> | undefined>(
@@ -68,7 +76,7 @@ export function channel<Data = unknown, Value = RecordedMessage<Data> | undefine
 export function channel<Data = unknown, Value = Message<Data> | undefined>(
   client: MaybeStore<AnyClient>,
   name: MaybeStore<UndeclaredName | Hint>,
-  options?: MaybeStore<ChannelOptions<Data, Value>>,
+  options?: ChannelOptions<Data, Value> | ReadableStore<StoredOptions<Data, Value>>,
 ): ReadableStore<ChannelSnapshot<Value>>
 export function channel(
   client: MaybeStore<AnyClient>,
@@ -257,7 +265,7 @@ export function connection(client: MaybeStore<AnyClient>): ReadableStore<Connect
   }
 }
 
-export { respcast } from './provider.ts'
+export { respcast, type ClientStore } from './provider.ts'
 export type { AsJson } from '../../../shared/base/json.ts'
 export type { SubscriptionListOptions } from '../store/subscription-group.ts'
 export type { Snapshot } from '../../../shared/protocol/snapshot.ts'

@@ -5,6 +5,11 @@ import type { SessionOptions, UserId } from '../store/session-options.ts'
 import { isOnServer, watch } from './stores.ts'
 import type { ReadableStore } from './stores.ts'
 
+/** The result of {@link respcast}, as for `getContext<ClientStore>('respcast')`. */
+export interface ClientStore<Channels extends object = DeclaredChannels> extends ReadableStore<
+  RespcastClient<Channels>
+> {}
+
 /**
  * The client of the signed-in user as a store, to pass to `channel` and the others. When that user leaves, it closes the client, and
  * they start over. It disconnects a second after its last subscriber is gone.
@@ -15,7 +20,7 @@ import type { ReadableStore } from './stores.ts'
  */
 export function respcast<Channels extends object = DeclaredChannels>(
   options: SessionOptions<ReadableStore<UserId>>,
-): ReadableStore<RespcastClient<Channels>> {
+): ClientStore<Channels> {
   if (typeof options.user?.subscribe !== 'function' && (options.user || !options.anonymous))
     throw new TypeError(
       "user must be a store of the signed-in user's id, such as toStore(() => data.userId). For pages without a login, set anonymous",
