@@ -19,7 +19,9 @@ export type {
 } from './embedding/handle.ts'
 export type { RespcastRoute } from './http/route-names.ts'
 export { attach, type AttachedRespcast } from './embedding/attach.ts'
-export type { AttachOptions, EmbedOptions } from './embedding/options.ts'
+export { embed, type EmbeddedRespcast } from './embedding/framework/embed.ts'
+export type { EmbeddedRouteOptions } from './embedding/framework/methods.ts'
+export type { AttachOptions, EmbeddedOptions, EmbedOptions } from './embedding/options.ts'
 
 const SLOW_CLOSE =
   "app.close() waits for the application's requests or close hooks. End your own streams in a preClose hook"

@@ -32,6 +32,7 @@ await build({
       input: {
         main: 'server/main.ts',
         embed: 'server/embed.ts',
+        edge: 'server/edge.ts',
         'token/minter': 'server/token/minter.ts',
         backend: 'server/library/index.ts',
       },

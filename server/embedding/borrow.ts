@@ -5,6 +5,7 @@ import { visibleLogOf } from './host/log.ts'
 import { proxyTrustOf, readForwarded } from '../http/proxy/trust.ts'
 import { NO_COMPILERS } from '../http/schema-compilers.ts'
 import type { EmbedOptions } from './options.ts'
+import { profileOf } from './profile.ts'
 
 /** Creates a Fastify instance for an application's server, which stays as it is. */
 export function borrow(server: Server, config: Settings, options: EmbedOptions): FastifyInstance {
@@ -24,6 +25,10 @@ export function borrow(server: Server, config: Settings, options: EmbedOptions):
   for (const listener of server.listeners('clientError'))
     if (!listeners.includes(listener)) server.off('clientError', listener as () => void)
   // The application's own setting, such as `trust proxy` in Express, cannot apply.
-  readForwarded(app, config, options.log ?? visibleLogOf(app))
+  readForwarded(
+    app,
+    config,
+    profileOf(options).expectsProxy ? undefined : (options.log ?? visibleLogOf(app)),
+  )
   return app
 }

@@ -10,6 +10,7 @@ import type { Settings } from '../config/settings.ts'
 import { Defaults, TOKEN_DEFAULTS } from '../config/starter/defaults.ts'
 import { isCovered } from '../config/warnings/glob-coverage.ts'
 import { newSecret } from './generated-secret.ts'
+import { profileOf } from './profile.ts'
 import type { EmbedOptions } from './options.ts'
 
 /** The source of the settings that come from here, and so of a generated secret. */
@@ -36,6 +37,7 @@ export function channelDefaults(options: EmbedOptions, secret = newSecret()): So
   return (given, env, onMistake) => {
     const defaults = new Defaults(given, env, onMistake, 'option', FROM_CHANNELS)
     defaults.set({ ...TOKEN_DEFAULTS, port: '0', 'ws-allowed-origins': SAME_ORIGIN })
+    defaults.set(profileOf(options).directives)
     // An empty token-log-file is for a host without a disk.
     if (families.some(({ history }) => history) && given.text('token-log-file') !== '')
       defaults.set({ 'history-save': 'yes' })

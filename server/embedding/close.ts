@@ -1,41 +1,56 @@
+import type { Server } from 'node:http'
 import type { FastifyInstance } from 'fastify'
 import type { Shutdown } from '../shutdown.ts'
 import { wrapMethod } from './wrap-method.ts'
 
+/** Stops Respcast. @param drained Until then, the application's requests may still publish. */
+export type Stop = (drained?: Promise<void>) => Promise<void>
+
 /**
- * Closes a Fastify instance with the server that it borrows, after the server's requests, which may still publish.
+ * Calls `stop` when a listening server is closed, and holds the callback of `close` until it has finished.
  *
  * It wraps `close`, because no event announces that call, and the `close` event waits for every page to leave.
  *
+ * @param stop Gets a promise that resolves when the server's last connection has ended. It must not reject.
+ * @returns A function that undoes this.
+ */
+export function onServerClose(
+  server: Server,
+  stop: (drained: Promise<void>) => Promise<void>,
+): () => void {
+  return wrapMethod(server, 'close', (close, [callback]) => {
+    // Applications also call it before they retry a port that is in use.
+    if (!server.listening) return close(callback)
+    let onDrained: () => void
+    const stopped = stop(new Promise((resolve) => (onDrained = resolve)))
+    return close((...result: unknown[]) => {
+      onDrained()
+      if (typeof callback === 'function')
+        void stopped.then(() => process.nextTick(() => Reflect.apply(callback, server, result)))
+    })
+  })
+}
+
+/**
+ * Closes a Fastify instance with the server that it borrows, after the server's requests, which may still publish.
+ *
  * @param started Resolves when the start has succeeded or failed.
- * @returns A function that closes the instance without waiting for the server.
  */
 export function closeWithServer(
   app: FastifyInstance,
   started: Promise<unknown>,
   onError: (error: unknown) => void,
-): () => Promise<void> {
-  const { server } = app
+): Stop {
   let release: () => void
   const released = new Promise<void>((resolve) => (release = resolve))
   app.addHook('onClose', () => released)
   let closing: Promise<void> | undefined
-  const closeApp = (): Promise<void> =>
-    (closing ??= started.then(() => app.close()).finally(unwrap))
-  const unwrap = wrapMethod(server, 'close', (close, [callback]) => {
-    // Applications also call it before they retry a port that is in use.
-    if (!server.listening) return close(callback)
-    const closed = closeApp().catch(onError)
-    return close((...result: unknown[]) => {
-      release()
-      if (typeof callback === 'function')
-        void closed.then(() => process.nextTick(() => Reflect.apply(callback, server, result)))
-    })
-  })
-  return () => {
-    release()
-    return closeApp()
+  const stop: Stop = (drained) => {
+    void Promise.resolve(drained).then(release)
+    return (closing ??= started.then(() => app.close()).finally(unwrap))
   }
+  const unwrap = onServerClose(app.server, (drained) => stop(drained).catch(onError))
+  return stop
 }
 
 /**

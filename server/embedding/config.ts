@@ -26,11 +26,7 @@ const TESTING = {
 /** Reads the options, and rejects what an embedded server cannot do. @throws RespcastError `ERR_CONFIG` */
 export function checkedConfigOf(options: EmbedOptions, app: FastifyInstance): Config {
   const { routes = ROUTE_NAMES } = options
-  checkRouteNames(routes)
-  for (const name of ['signals', 'testing'] as const) {
-    if (typeof (options[name] ?? false) !== 'boolean')
-      throw new RespcastError('ERR_CONFIG', `${name}: expected true or false`)
-  }
+  checkOptionKinds(options)
   const config = configOf(options)
   if (asksForWorkers(config)) {
     throw new RespcastError(
@@ -41,6 +37,16 @@ export function checkedConfigOf(options: EmbedOptions, app: FastifyInstance): Co
   checkRoutes(config, routes)
   checkHttpTls(config, app)
   return config
+}
+
+/** Checks the options that are not directives. @throws RespcastError `ERR_CONFIG` */
+export function checkOptionKinds(options: EmbedOptions): void {
+  const { routes = ROUTE_NAMES } = options
+  checkRouteNames(routes)
+  for (const name of ['signals', 'testing'] as const) {
+    if (typeof (options[name] ?? false) !== 'boolean')
+      throw new RespcastError('ERR_CONFIG', `${name}: expected true or false`)
+  }
 }
 
 function checkRouteNames(routes: unknown): void {

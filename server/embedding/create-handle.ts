@@ -33,11 +33,7 @@ export function handleOf(
     emit: emitMethod(direct.publish, report),
     position: positionMethod(core, operations),
     onPublish: (pattern, hook) => {
-      if (typeof pattern !== 'string' || pattern === '' || typeof hook !== 'function') {
-        throw new TypeError(
-          "onPublish needs a channel pattern and a function, as in onPublish('room:*', hook)",
-        )
-      }
+      checkHook(pattern, hook)
       const warning = checkPattern(pattern)
       if (warning !== undefined) log.warn({ hook: pattern }, warning)
       core.hooks.add(toByteString(pattern), IN_APPLICATION, hook)
@@ -51,4 +47,13 @@ export function handleOf(
     }))
   // The application states the type: see `Register`.
   return withChannels(methods, families, report, warnOfLoss) as RespcastMethods
+}
+
+/** Checks the arguments of `onPublish`. @throws TypeError */
+export function checkHook(pattern: unknown, hook: unknown): void {
+  if (typeof pattern !== 'string' || pattern === '' || typeof hook !== 'function') {
+    throw new TypeError(
+      "onPublish needs a channel pattern and a function, as in onPublish('room:*', hook)",
+    )
+  }
 }

@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import type { FastifyInstance } from 'fastify'
-import { matchesSegments, UpgradeRouter } from './host/upgrades.ts'
+import { matchesSegments, routerOf } from './host/upgrades.ts'
 import { wrapMethod } from './wrap-method.ts'
 
 interface Route {
@@ -12,7 +12,8 @@ interface Route {
   readonly beforeWildcard: string | undefined
 }
 
-const REQUEST_EVENTS = new Set<unknown>(['request', 'checkContinue', 'upgrade'])
+/** The events of a server whose first argument is a request. */
+export const REQUEST_EVENTS = new Set<unknown>(['request', 'checkContinue', 'upgrade'])
 
 /**
  * Gives a Fastify instance the requests for its routes, from when it is ready until it closes. The server's listeners get the rest.
@@ -23,7 +24,7 @@ export function divertRequests(app: FastifyInstance): void {
   const { server } = app
   // `findRoute` misses routes with constraints, and claims malformed URLs.
   const routes: Route[] = []
-  const upgrades = new UpgradeRouter(
+  const upgrades = routerOf(
     app,
     (request, response) => server.emit('request', request, response),
     (request) => hasRoute(routes, request),

@@ -1,3 +1,4 @@
+import type { Server } from 'node:net'
 import type { AnyChannels } from '../library/channels/types.ts'
 import type { Logger } from '../base/log.ts'
 import type { DirectiveValue } from '../config/options.ts'
@@ -36,4 +37,14 @@ export interface AttachOptions extends EmbedOptions {
   readonly log?: Logger
   /** A path prefix that the application does not use. The default is `/respcast`. An empty one needs `routes`. */
   readonly prefix?: string
+}
+
+/** Options of `embed`. */
+export interface EmbeddedOptions<Of extends AnyChannels = AnyChannels> extends AttachOptions {
+  /** The result of `defineChannels`. One process needs no other option. */
+  readonly channels: Of
+  /** A path prefix that the application does not use. The default is `/respcast`. */
+  readonly prefix?: string
+  /** The only server to use, or its port. By default, every HTTP server of the process. */
+  readonly server?: Server | number | undefined
 }

@@ -19,6 +19,8 @@
  * Two uses are not optimizations and have no documented alternative: {@link attachResponse} calls `assignSocket`, as
  * @fastify/websocket does, and {@link changeServerOptions} writes `options` of a ws server. Both are in the published types.
  *
+ * {@link serverOf} reads `server` of an accepted socket. Fallback: `embed` finds a server at its next request that is no upgrade.
+ *
  * {@link requestClass} overrides `upgrade` of a request. It can give way to the `shouldUpgradeCallback` option once Node.js 20 is dropped.
  * {@link filterUpgrades} sets that option on an existing server, or wraps `onIncoming` of its parsers where Node.js lacks the option.
  * Fallback: the `upgrade` listener serves the request.
@@ -148,6 +150,11 @@ export function filterUpgrades(
     accepts = undefined
     server.off(event, onConnection)
   }
+}
+
+/** Returns the server that has accepted a socket. */
+export function serverOf(socket: Socket & { server?: unknown }): unknown {
+  return socket.server
 }
 
 /** Returns the response that is being written to a socket of an HTTP server. */

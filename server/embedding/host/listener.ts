@@ -3,7 +3,7 @@ import type { Server } from 'node:http'
 import { hostAndPort, isLoopback } from '../../base/addresses.ts'
 
 /** Published when a server has bound its address, one tick before it emits `listening`. */
-const BOUND = 'tracing:net.server.listen:asyncEnd'
+export const BOUND = 'tracing:net.server.listen:asyncEnd'
 
 /** Returns `host:port` if the server listens on a public interface; undefined for loopback, a Unix socket, or no listener. */
 export function publicAddressOf(server: Server): string | undefined {

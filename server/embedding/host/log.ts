@@ -40,7 +40,8 @@ export function visibleLogOf(app: FastifyInstance, warn = emitWarning): PlainLog
   return app.log.level ? app.log : { debug: () => {}, info: () => {}, warn, error: warn }
 }
 
-function emitWarning(fields: object, text: string): void {
+/** Reports a problem as a process warning. */
+export function emitWarning(fields: object, text: string): void {
   process.emitWarning(text, { type: WARNING, detail: JSON.stringify(fields) })
 }
 

@@ -1,5 +1,6 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import type { Server, ServerResponse } from 'node:http'
+import { isServedBy } from './server-group.ts'
 
 const REQUEST = 'http.server.request.start'
 
@@ -21,7 +22,7 @@ export class HostRequests {
 
   readonly #onRequest = (message: unknown): void => {
     const { server, response } = message as { server: unknown; response: ServerResponse }
-    if (server !== this.#server) return
+    if (!isServedBy(this.#server, server)) return
     // A pipelined response that never gets its socket does not emit `close`.
     response.once('socket', () => {
       this.count++

@@ -14,6 +14,11 @@ export interface Upgrade {
   readonly head: Buffer
 }
 
+type Claims = (request: IncomingMessage) => boolean
+
+/** Returns the parameters of the application's route for a URL, if it has one. */
+type FindRoute = (url: string) => object | undefined
+
 const upgrades = new WeakMap<IncomingMessage, Upgrade>()
 const routers = new WeakMap<Server, UpgradeRouter>()
 
@@ -25,9 +30,23 @@ export function upgradeOf(request: IncomingMessage): Upgrade | undefined {
 /** Makes upgrades of an embedding application reach the WebSocket route at `url`, until the application closes. */
 export function routeUpgrades(app: FastifyInstance, url: string): void {
   const router =
-    routers.get(app.server) ??
-    new UpgradeRouter(app, (request, response) => app.routing(request, response))
+    routers.get(app.server) ?? routerOf(app, (request, response) => app.routing(request, response))
   router.add(url)
+}
+
+/** Creates the router of an application's server, until the application closes. The parameters are those of {@link UpgradeRouter}. */
+export function routerOf(
+  app: FastifyInstance,
+  dispatch: RequestListener,
+  claims?: Claims,
+): UpgradeRouter {
+  const findRoute: FindRoute = (url) => app.findRoute({ method: 'GET', url })?.params
+  const router = new UpgradeRouter(app.server, dispatch, claims, findRoute)
+  app.addHook('onClose', (_app, done) => {
+    router.close()
+    done()
+  })
+  return router
 }
 
 /** Reports whether Respcast already handles upgrades of a server. */
@@ -48,35 +67,40 @@ export function matchesSegments(pattern: readonly string[], segments: readonly s
  * this passes them to Fastify's router, unless another listener is responsible. All instances of the plugin share it.
  */
 export class UpgradeRouter {
-  readonly #app: FastifyInstance
+  readonly #server: Server
   readonly #urls: string[] = []
   readonly #dispatch: RequestListener
+  readonly #findRoute: FindRoute
+  readonly #endFilter: () => void
 
   /**
    * @param dispatch Routes an upgrade as a request.
    * @param claims Reports whether a request is for Respcast.
    */
   constructor(
-    app: FastifyInstance,
+    server: Server,
     dispatch: RequestListener,
-    claims = (request: IncomingMessage): boolean => this.#claims(request),
+    claims: Claims = (request) => this.#claims(request),
+    findRoute: FindRoute = () => undefined,
   ) {
-    this.#app = app
+    this.#server = server
     this.#dispatch = dispatch
-    routers.set(app.server, this)
+    this.#findRoute = findRoute
+    routers.set(server, this)
     // First, because the listener of @fastify/websocket may run the route synchronously.
-    app.server.prependListener('upgrade', this.#onUpgrade)
+    server.prependListener('upgrade', this.#onUpgrade)
     // That listener must not turn the application's own requests into upgrades.
-    const endFilter = filterUpgrades(app.server, (request) => {
+    this.#endFilter = filterUpgrades(server, (request) => {
       if (claims(request)) return isWebSocket(request)
       return this.#isOnlyListener ? false : undefined
     })
-    app.addHook('onClose', (_app, done) => {
-      endFilter()
-      app.server.off('upgrade', this.#onUpgrade)
-      routers.delete(app.server)
-      done()
-    })
+  }
+
+  /** Leaves the server as it was. */
+  close(): void {
+    this.#endFilter()
+    this.#server.off('upgrade', this.#onUpgrade)
+    routers.delete(this.#server)
   }
 
   add(url: string): void {
@@ -89,7 +113,7 @@ export class UpgradeRouter {
   }
 
   get #isOnlyListener(): boolean {
-    return this.#app.server.listenerCount('upgrade') === 1
+    return this.#server.listenerCount('upgrade') === 1
   }
 
   #claims(request: IncomingMessage): boolean {
@@ -100,7 +124,7 @@ export class UpgradeRouter {
   /** With `rewriteUrl` or options of the router, other paths lead to the WebSocket route too. */
   #mayBeRouted({ url = '', headers }: IncomingMessage): boolean {
     if (headers['sec-websocket-protocol']?.includes(RESP3_SUBPROTOCOL)) return true
-    const params = this.#app.findRoute({ method: 'GET', url })?.params
+    const params = this.#findRoute(url)
     if (params === undefined || '*' in params) return true
     const path = url.toLowerCase()
     return (
@@ -161,7 +185,7 @@ export class UpgradeRouter {
       if (!/^(proxy-)?connection$/i.test(name)) lines.push(`${name}: ${rawHeaders[at + 1]}`)
     }
     socket.unshift(Buffer.concat([Buffer.from(`${lines.join('\r\n')}\r\n\r\n`, 'latin1'), head]))
-    this.#app.server.emit(socket instanceof TLSSocket ? 'secureConnection' : 'connection', socket)
+    this.#server.emit(socket instanceof TLSSocket ? 'secureConnection' : 'connection', socket)
   }
 }
 

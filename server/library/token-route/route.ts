@@ -19,15 +19,7 @@ export function tokenRouteMethod({
   const parts = { issuer, warn: throttled(warn), families }
   return (given) => {
     const options = given as Route['options']
-    checkOptions(options, {
-      user: 'a function',
-      grants: 'a function',
-      concurrency: 'a positive number',
-    })
-    for (const name of families ? (['user'] as const) : (['user', 'grants'] as const))
-      if (!options[name]) throw badArgument(name, 'is required')
-    if (options.concurrency && !families)
-      throw badArgument('concurrency', 'needs declared channels')
+    checkRouteOptions(options, families)
     noteArrivals()
     return handlerOf({
       async answer(request) {
@@ -37,6 +29,21 @@ export function tokenRouteMethod({
       report: (error) => parts.warn('the token route failed', error),
     })
   }
+}
+
+/** Checks the argument of `tokenRoute`. @throws {BackendError} */
+export function checkRouteOptions(
+  options: Partial<Record<keyof Route['options'], unknown>>,
+  families: Route['families'],
+): void {
+  checkOptions(options, {
+    user: 'a function',
+    grants: 'a function',
+    concurrency: 'a positive number',
+  })
+  for (const name of families ? (['user'] as const) : (['user', 'grants'] as const))
+    if (!options[name]) throw badArgument(name, 'is required')
+  if (options.concurrency && !families) throw badArgument('concurrency', 'needs declared channels')
 }
 
 const HEADERS = { 'cache-control': 'no-store', 'content-type': 'text/plain; charset=utf-8' }

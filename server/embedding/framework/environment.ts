@@ -1,0 +1,28 @@
+// What `embed` learns from the process that it runs in.
+
+import { RespcastError } from '../../base/errors.ts'
+import { needsSeparateServer } from './separate-server.ts'
+
+/** The variables that serverless platforms set for a function. Netlify's run on Lambda. */
+const SERVERLESS = {
+  VERCEL: 'Vercel',
+  AWS_LAMBDA_FUNCTION_NAME: 'AWS Lambda',
+  FUNCTION_TARGET: 'Google Cloud Functions',
+  FUNCTIONS_WORKER_RUNTIME: 'Azure Functions',
+  DENO_DEPLOYMENT_ID: 'Deno Deploy',
+}
+
+/** Reports whether modules run again after an edit. */
+export function isDevelopment(): boolean {
+  return process.env['NODE_ENV'] === 'development'
+}
+
+/** @throws RespcastError `ERR_CONFIG` on a platform where pages would never share a process with the code that publishes. */
+export function checkPlatform(): void {
+  // The platforms' tools copy their variables to a developer's machine.
+  if (isDevelopment()) return
+  for (const [name, platform] of Object.entries(SERVERLESS)) {
+    if (process.env[name])
+      throw new RespcastError('ERR_CONFIG', needsSeparateServer(`${platform} (${name} is set)`))
+  }
+}

@@ -1,0 +1,38 @@
+import { Server } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { REQUEST_EVENTS } from '../divert.ts'
+import { publicAddressOf } from './listener.ts'
+
+/**
+ * Stands in for servers that come and go, so that one Respcast can run on it. It never listens itself. `emit` reports whether
+ * Respcast has taken a request.
+ */
+export class ServerGroup extends Server {
+  readonly members: ReadonlySet<Server>
+
+  constructor(members: ReadonlySet<Server>) {
+    super()
+    this.members = members
+    Object.defineProperty(this, 'listening', { get: () => members.size > 0 })
+  }
+
+  /** That of a member on a public interface, if there is one: it decides which configurations are safe. */
+  override address(): AddressInfo | string | null {
+    const all = [...this.members]
+    return (all.find((each) => publicAddressOf(each)) ?? all[0])?.address() ?? null
+  }
+
+  override closeIdleConnections(): void {
+    // HTTP/2 servers lack the method.
+    for (const member of this.members) if (!member.listening) member.closeIdleConnections?.()
+  }
+
+  override emit(event: string, ...args: unknown[]): boolean {
+    return !REQUEST_EVENTS.has(event) && super.emit(event, ...args)
+  }
+}
+
+/** Reports whether a server is `host` or one of its members. */
+export function isServedBy(host: Server, server: unknown): boolean {
+  return server === host || (host instanceof ServerGroup && host.members.has(server as Server))
+}
