@@ -75,6 +75,7 @@ export const LAYERS = {
   'embed.ts': ['fastify', 'fastify-plugin'],
   'edge.ts': [],
   cli: [
+    'node:child_process',
     'node:cluster',
     'node:crypto',
     'node:fs',

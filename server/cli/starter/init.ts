@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, lstatSync, mkdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { hashPassword } from '../../acl/password.ts'
 import { RespcastError } from '../../base/errors.ts'
@@ -7,7 +7,9 @@ import { ROLE, starterUsers } from '../../config/starter/users.ts'
 import { isCovered } from '../../config/warnings/glob-coverage.ts'
 import { SECRET_MODE } from '../../storage/files.ts'
 import { configurationText, HOOK_SECRET, SECRET, USERS } from './configuration.ts'
+import { GITIGNORE, ignoreLines, missingIgnoreLines, ownFolderIgnoreText } from './git.ts'
 import { readOptions, type InitOptions } from './options.ts'
+import { servedWarning } from './served.ts'
 import { BACKEND_ENV, backendEnvText, platformEnvText, quoted, type Secrets } from './variables.ts'
 import { misuse, parse } from '../syntax/parse.ts'
 import { INIT } from '../syntax/table.ts'
@@ -17,6 +19,9 @@ export const CONFIGURATION = 'respcast.conf'
 
 /** The name of the file with the password of the user `backend`. */
 export const BACKEND_PASSWORD = 'backend-password'
+
+/** The ACL file is among the secrets: it has unsalted password hashes, and the server rewrites it. */
+const IGNORE_LINES = ignoreLines([SECRET, HOOK_SECRET, BACKEND_PASSWORD, BACKEND_ENV, `${USERS}*`])
 
 /**
  * `respcast init [folder] [flags]`.
@@ -41,13 +46,17 @@ export function init(args: readonly string[]): number {
     process.stdout.write(platformEnvText(options, secrets))
     process.stderr.write(platformSteps(options, secrets))
   } else {
-    writeFiles(options, secrets)
-    process.stdout.write(nextSteps(options, secrets))
+    const isIgnored = writeFiles(options, secrets)
+    process.stdout.write(nextSteps(options, secrets, isIgnored))
+    const folder = realpathSync(resolve(options.folder))
+    for (const warning of [isIgnored ? undefined : gitWarning(folder), servedWarning(folder)])
+      if (warning) process.stderr.write(`\nrespcast init: warning: ${warning}\n`)
   }
   return 0
 }
 
-function writeFiles(options: InitOptions, secrets: Secrets): void {
+/** @returns Whether it wrote a `.gitignore`. It never changes the user's. */
+function writeFiles(options: InitOptions, secrets: Secrets): boolean {
   const folder = resolve(options.folder)
   const files: readonly (readonly [string, string])[] = [
     [SECRET, `${secrets.jwt}\n`],
@@ -66,13 +75,23 @@ function writeFiles(options: InitOptions, secrets: Secrets): void {
   }
   const written: string[] = []
   try {
-    mkdirSync(folder, { recursive: true, mode: 0o700 })
+    const isNew = mkdirSync(folder, { recursive: true, mode: 0o700 }) !== undefined
+    const ignore = join(folder, GITIGNORE)
+    const lacksIgnore = !lstatSync(ignore, { throwIfNoEntry: false })
+    if (lacksIgnore) {
+      const text = isNew
+        ? ownFolderIgnoreText(CONFIGURATION)
+        : `# The secrets and state of Respcast\n${IGNORE_LINES.join('\n')}\n`
+      writeFileSync(ignore, text, { flag: 'wx' })
+      written.push(ignore)
+    }
     for (const [name, text] of files) {
       const path = join(folder, name)
       // All of them say who may come in.
       writeFileSync(path, text, { mode: SECRET_MODE, flag: 'wx' })
       written.push(path)
     }
+    return lacksIgnore
   } catch (error) {
     for (const path of written) rmSync(path, { force: true })
     const { message } = error as Error
@@ -82,6 +101,12 @@ function writeFiles(options: InitOptions, secrets: Secrets): void {
   }
 }
 
+function gitWarning(folder: string): string | undefined {
+  const missing = missingIgnoreLines(folder, IGNORE_LINES)
+  if (missing.length === 0) return undefined
+  return `git would commit secrets or the server's state. Add these lines to ${join(folder, GITIGNORE)}:\n\n${missing.join('\n')}`
+}
+
 function usersText({ channels }: InitOptions, secrets: Secrets): string {
   const [admin, backend] = [`#${hashPassword(secrets.admin)}`, `#${hashPassword(secrets.backend)}`]
   return starterUsers({ channels, admin, backend })
@@ -89,12 +114,16 @@ function usersText({ channels }: InitOptions, secrets: Secrets): string {
     .join('')
 }
 
-function nextSteps({ folder, channels }: InitOptions, { admin: password, hook }: Secrets): string {
+function nextSteps(
+  { folder, channels }: InitOptions,
+  { admin: password, hook }: Secrets,
+  isIgnored: boolean,
+): string {
   const channel = quoted(
     isCovered('room:7', channels) ? 'room:7' : `${channels[0]?.replaceAll(/[*?]/g, '7')}`,
   )
   const into = folder === '.' ? '' : `  cd ${folder}\n`
-  return `Created ${CONFIGURATION}, ${USERS}, ${SECRET}, ${hook ? `${HOOK_SECRET}, ` : ''}${BACKEND_PASSWORD} and ${BACKEND_ENV}, readable by you only.
+  return `Created ${CONFIGURATION}, ${USERS}, ${SECRET}, ${hook ? `${HOOK_SECRET}, ` : ''}${BACKEND_PASSWORD} and ${BACKEND_ENV}, readable by you only.${isIgnored ? ` A new ${GITIGNORE} keeps the secrets and state out of git.` : ''}
 To configure respcast/backend, start your backend with: node --env-file=${BACKEND_ENV}
 
 Log in as admin with the password ${password}
