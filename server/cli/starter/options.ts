@@ -59,7 +59,7 @@ export function readOptions({ flags, words }: Arguments<typeof INIT>): InitOptio
       value === '' ? channels : value.split(/ *, */).filter(Boolean),
     )
   const rules = {
-    history: rulesOf('--history').map((rule) => (rule.includes(' ') ? rule : `${rule} sender yes`)),
+    history: rulesOf('--history').map(withSender),
     presence: rulesOf('--presence'),
     'publish-hook': valuesOf('--hook').flatMap(hookRules),
   }
@@ -83,6 +83,10 @@ function itemsOf(values: readonly string[], read: typeof readChannels): string[]
   const items = lists.flat()
   const isUnsafe = items.some((item) => /[\0-\x1f\\]/.test(item))
   return problem ?? (isUnsafe ? 'it cannot contain backslashes or control characters' : items)
+}
+
+function withSender(rule: string): string {
+  return / sender( |$)/i.test(rule) ? rule : `${rule} sender yes`
 }
 
 function hookRules(value: string): string[] {

@@ -77,7 +77,7 @@ export const INIT = {
       list(
         '--history',
         '[patterns]',
-        "Keep these channels' messages and senders, or pass a whole rule: 'answer:* count 20000'.",
+        "Keep these channels' messages and senders. A pattern can have options: 'room:* count 200 sender no'.",
       ),
     ),
     words(list('--presence', '[patterns]', 'Track who is subscribed to these channels.')),

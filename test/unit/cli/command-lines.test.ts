@@ -93,7 +93,11 @@ test.each([
   ['sub --issuer a --issuer=b --audience -c-d', 'sub', ['jwt-issuer b', 'jwt-audience -c-d']],
   ['"" --issuer=--a', '.', ['jwt-issuer --a']],
   ['--channels a --channels=b --presence --history', '.', ['presence a', 'history b sender yes']],
-  ['--history room:* count 5 --presence=', '.', ['history room:* count 5', 'presence room:*']],
+  [
+    '--history room:* count 5 --presence=',
+    '.',
+    ['history room:* count 5 sender yes', 'presence room:*'],
+  ],
   ['--hook=room:* https://a.example/?b=c', '.', ['publish-hook room:* https://a.example/?b=c']],
   [
     '--origin https://a.example https://b.example --origin=https://c.example',

@@ -49,7 +49,7 @@ test.each([
   expect(
     Object.fromEntries(config.get(['history', 'presence', 'publish-hook', 'ws-allowed-origins'])),
   ).toEqual({
-    history: 'org:* sender yes\nanswer:* count 500',
+    history: 'org:* sender yes\nanswer:* count 500 sender yes',
     presence: 'org:*',
     'publish-hook': `org:* ${HOOK}`,
     'ws-allowed-origins': 'https://app.example',
@@ -79,6 +79,7 @@ test('--env alone prints four variables', async () => {
 test.each([
   [['--presence'], { presence: ['a:*', 'b'] }],
   [['--presence', 'a:1', '--presence=b'], { presence: ['a:1', 'b'] }],
+  [['--history', 'a:* SENDER no count 5'], { history: ['a:* SENDER no count 5'] }],
   [['--hook', HOOK], { 'publish-hook': [`* ${HOOK}`] }],
   [['--hook', `a:*,b=${HOOK}`], { 'publish-hook': [`a:* ${HOOK}`, `b ${HOOK}`] }],
 ])('%j gives %j', (args, rules) => {
