@@ -38,6 +38,9 @@ const VERDICT = object(
   },
   {
     hook: string('The publish hook that checks such a message, if there is one.'),
+    sender: boolean(
+      'History records the sender of such a message. Present for an allowed publish to a channel with history.',
+    ),
     subscribed: boolean(
       'The session subscribes to the channel, follows it, or has a pattern that matches it. Absent for a token, or if the caller may not run RESPCAST SUBSCRIPTIONS.',
     ),
@@ -166,6 +169,7 @@ export const explain = operation({
           subscribed,
           subscriptions,
           hook,
+          sender: _sender,
           ...causes
         }) => ({
           client: client === null ? null : showId(client),
@@ -261,5 +265,6 @@ function verdictOf(reply: RespValue, client: number | null): Verdict {
     fix: field('fix') || null,
     fixAdmits: field('fix-admits') || null,
     ...(field('hook') && { hook: field('hook') }),
+    ...(field('sender') && { sender: field('sender') === 'yes' }),
   }
 }

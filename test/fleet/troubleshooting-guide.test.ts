@@ -641,6 +641,14 @@ const CAUSES: Record<string, ((project: Project) => void | Promise<void>)[]> = {
       await expect.poll(() => project.diagnose('application log')).toContain('history user:*')
     },
   ],
+  'Messages have no subject': [
+    async (project) => {
+      await project.start('history room:*')
+      await project.separateApp({ mistake: 'expects senders' })
+      await project.visit().becomes('live')
+    },
+    (project) => project.app({ mistake: 'expects senders', directives: { history: 'room:*' } }),
+  ],
   'Every reconnect causes a gap': [
     async (project) => {
       await project.start()

@@ -200,7 +200,7 @@ export function questionOf(core: Core, words: readonly string[]): Question | str
   if (command === undefined) return `unknown command '${words[0] ?? ''}'`
   const { name, syntax } = command.spec
   const usage = request.count > 1 && typeof syntax === 'string' ? `: ${name} ${syntax}` : ''
-  return questionAbout(command, request, core.hooks) ?? `${name} requires a channel${usage}`
+  return questionAbout(command, request, core) ?? `${name} requires a channel${usage}`
 }
 
 /** An explanation for people: one line for each field that applies. */

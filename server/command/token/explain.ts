@@ -101,7 +101,7 @@ function questionAt(
     return 'refused'
   }
   const { name } = command.spec
-  const question = questionAbout(command, inner, server.hooks)
+  const question = questionAbout(command, inner, server)
   if (question === undefined || name === 'presence') {
     reply.error(`ERR ${wrongArity(name)}`)
     return 'refused'
@@ -110,7 +110,8 @@ function questionAt(
 }
 
 function writeExplanation(reply: ReplyWriter, explanation: Explanation): void {
-  const fields = [...EXPLANATION_FIELDS, ...FIX_FIELDS.filter((field) => explanation[field])]
+  const optional = [...FIX_FIELDS, 'sender' as const].filter((field) => explanation[field])
+  const fields = [...EXPLANATION_FIELDS, ...optional]
   reply.map(fields.length + 1)
   writeField(reply, 'allowed', explanation.allowed ? 1 : 0)
   for (const field of fields) {

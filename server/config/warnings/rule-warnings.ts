@@ -1,9 +1,11 @@
-import type { Family } from '../../library/channels/family.ts'
+import { sampleOf, type Family } from '../../library/channels/family.ts'
+import { needsSender } from '../../library/channels/rules.ts'
 import { hasLoneSurrogate, LONE_SURROGATE } from '../../../shared/base/bytes.ts'
 import { compileGlob, sampleOfGlob } from '../../../shared/base/glob.ts'
 import { templateOf } from '../../../shared/protocol/hook/pattern.ts'
 import { fromByteString, toByteString } from '../../base/byte-string.ts'
 import { shown } from '../../base/log.ts'
+import { readHistoryRule } from '../history-rules.ts'
 import { isCovered } from './glob-coverage.ts'
 import type { Settings } from '../settings.ts'
 import type { ValueWarning } from './warning.ts'
@@ -36,7 +38,20 @@ export function ruleWarnings(settings: Settings, families: readonly Family[] = [
       return text === undefined ? [] : { directive, text }
     }),
   )
-  return [...ofRules, ...userWarnings(settings)]
+  return [...ofRules, ...senderWarnings(settings, families), ...userWarnings(settings)]
+}
+
+/** The application's own `history` lines come before the declared ones, and record no sender by default. */
+function senderWarnings(settings: Settings, families: readonly Family[]): ValueWarning[] {
+  return families.filter(needsSender).flatMap((family) => {
+    const rules = rulesOf(settings, 'history')
+    const channel = toByteString(sampleOf(family))
+    const at = rules.findIndex(({ glob }) => compileGlob(glob).matches(channel))
+    const rule = readHistoryRule(settings.lines('history')[at] ?? [])
+    if (typeof rule === 'string' || rule.hasSender) return []
+    const text = `${rules[at]?.label} replaces the declared history of ${quoted(toByteString(family.template))}, so pages' messages there have no subject. Set sender yes in that rule, or declare sender: false.`
+    return { directive: 'history', text }
+  })
 }
 
 /** Returns a check for the pattern of each `onPublish` call, as if it were a further `publish-hook` line. The check returns a warning, if any. */

@@ -3,6 +3,12 @@ import { yesOrNo } from '../../../shared/operations/fields.ts'
 import type { Family } from './family.ts'
 import type { HistoryOptions } from './types.ts'
 
+/** Reports whether a declaration promises a `subject` in the messages of pages. */
+export function needsSender({ history, publish }: Family): boolean {
+  if (!history) return false
+  return (history === true ? undefined : history.sender) ?? Boolean(publish)
+}
+
 /**
  * The words of the `history` lines of declared channels. The first matching rule applies, and a `*` also matches colons. So templates
  * with more segments come first, and one without history gets `count 0` if the rule of a shorter one would keep its messages.

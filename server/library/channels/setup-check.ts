@@ -8,7 +8,7 @@ import { monotonicMs } from '../../../shared/base/clock.ts'
 import { isChannelDenied } from '../../../shared/protocol/texts.ts'
 import type { TokenMethod } from '../token.ts'
 import { sampleOf, type Family } from './family.ts'
-import { historyRules } from './rules.ts'
+import { historyRules, needsSender } from './rules.ts'
 
 /** The subject of tokens that only ask the server a question. */
 export const PROBE_USER = 'respcast-setup-check'
@@ -99,6 +99,7 @@ async function findProblems(
   const unknown: Family[] = []
   const unvalidated: string[] = []
   const denied: string[] = []
+  const anonymous: string[] = []
   const lines: string[] = []
   const rejections = new Set<string>()
   const history = historyRules(families)
@@ -119,7 +120,13 @@ async function findProblems(
     if (isDenied || (verdict?.allowed === false && verdict.ceiling)) denied.push(glob)
     else if (verdict?.allowed === false && !verdict.revocation) rejections.add(verdict.rule ?? '')
     // A backend without a secret lets no page publish.
-    if (!needsHook(family) || probe === undefined) continue
+    if (probe === undefined) continue
+    if (needsSender(family)) {
+      const publishing = family.publish ? verdict : await verdictOf(family, probe, methods, true)
+      // Servers up to 0.5.0 omit the field.
+      if (publishing?.sender === false) anonymous.push(glob)
+    }
+    if (!needsHook(family)) continue
     if (verdict?.hook && covers(verdict.hook, family)) continue
     if (verdict?.allowed) {
       lines.push(hookLine(family))
@@ -145,6 +152,10 @@ async function findProblems(
     ...(unvalidated.length === 0
       ? []
       : [`Until then, pages' messages to ${unvalidated.join(', ')} are not validated.`]),
+    ...anonymous.map(
+      (glob) =>
+        `Set sender yes in its history rule for ${glob}. Until then, pages' messages there have no subject.`,
+    ),
   ]
   return { problems, unknown }
 }
@@ -157,8 +168,13 @@ function probeOf(channel: string, { token }: Methods): Promise<string | undefine
 }
 
 /** Undefined if this backend may not ask. */
-async function verdictOf(family: Family, token: string, { explain }: Methods) {
-  const action = family.publish ? 'publish' : 'subscribe'
+async function verdictOf(
+  family: Family,
+  token: string,
+  { explain }: Methods,
+  publishes = Boolean(family.publish),
+) {
+  const action = publishes ? 'publish' : 'subscribe'
   try {
     return (await explain({ token, channel: sampleOf(family), action })).verdicts[0]
   } catch (error) {

@@ -67,6 +67,8 @@ export interface Explanation extends Omit<Fix, 'fix'> {
   readonly key: string | undefined
   /** The glob of the publish hook that would decide about the message of an allowed command. */
   readonly hook: string | undefined
+  /** Whether history would record the sender of that message. Absent without a history rule. */
+  readonly sender?: Question['sender']
 }
 
 /** The fields of an explanation after `allowed`, in the order of the reply. */
@@ -150,6 +152,7 @@ function explain(subject: ExplainedGrant, question: Question | undefined): Expla
     allowed: true,
     ceiling: bounds,
     hook: question.hook,
+    sender: question.sender,
   }
 }
 

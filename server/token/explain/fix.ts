@@ -35,6 +35,8 @@ export interface Question {
   readonly request: Request
   /** The glob of the publish hook for its message, as a byte string. */
   readonly hook?: string | undefined
+  /** The option `sender` of the history rule for its message. */
+  readonly sender?: 'yes' | 'no' | undefined
 }
 
 /** A token session that is asked about, live or as it would be. */

@@ -9,6 +9,14 @@ interface AskedCommand {
   readonly spec: { readonly arity: number; readonly publishes?: string | undefined }
 }
 
+/** The rules that apply to a message. */
+interface MessageRules {
+  readonly hooks: { match(channel: string): { readonly pattern: string } | undefined }
+  readonly history: {
+    readonly rules: { match(channel: string): { readonly hasSender: boolean } | undefined }
+  }
+}
+
 /**
  * The question about a command. Its arguments may end after the channel, or be the short form `<command> <channel>`.
  *
@@ -17,7 +25,7 @@ interface AskedCommand {
 export function questionAbout(
   { acl: entry, spec }: AskedCommand,
   request: Request,
-  hooks: { match(channel: string): { readonly pattern: string } | undefined },
+  { hooks, history }: MessageRules,
 ): Question | undefined {
   if (entry.channels === undefined || entry.channels.kind === 'none') return { entry, request }
   // In any other form, the id would be taken for the channel.
@@ -25,5 +33,7 @@ export function questionAbout(
     return undefined
   const [channel] = channelsOf(entry, request)
   if (channel === undefined) return undefined
-  return { entry, request, hook: spec.publishes && hooks.match(channel)?.pattern }
+  const rule = spec.publishes === 'channel' ? history.rules.match(channel) : undefined
+  const sender = rule && (rule.hasSender ? 'yes' : 'no')
+  return { entry, request, hook: spec.publishes && hooks.match(channel)?.pattern, sender }
 }

@@ -10,6 +10,7 @@ import {
   grantsOf,
   openPage,
   printedLines,
+  startApplication,
   tokenRequest,
 } from '../../support/application/declared.ts'
 import { folderWith } from '../../support/folder.ts'
@@ -28,7 +29,7 @@ const declare = () =>
   })
 
 /** Starts a server on the files of `respcast init`. */
-async function start(flags, edit = () => {}) {
+async function start(flags, edit = () => {}, channels = declare()) {
   const cwd = folderWith()
   await respcast(open, ['init', ...flags], { cwd }).ended
   edit((name) => join(cwd, name))
@@ -37,7 +38,7 @@ async function start(flags, edit = () => {}) {
   await respcast(open, ['respcast.conf', ...ports], { cwd }).says('ready to accept connections')
   const url = `http://127.0.0.1:${port}`
   const env = { ...parseEnv(readFileSync(join(cwd, 'backend.env'), 'utf8')), RESPCAST_URL: url }
-  const backend = createBackend({ env, channels: declare(), timeoutMs: 60_000 })
+  const backend = createBackend({ env, channels, timeoutMs: 60_000 })
   return { backend, url, route: backend.tokenRoute({ user: () => 'ann' }) }
 }
 
@@ -72,6 +73,36 @@ test('the library reports once what the server lacks, and its lines are enough',
   await expect.poll(() => seen).toEqual([{ id: 7 }])
   expect(printed).toHaveLength(1)
 })
+
+test('a rule of init records senders, and the library reports one that does not', async () => {
+  const printed = printedLines()
+  const family = { history: true, subscribe: yes, publish: yes }
+  const channels = defineChannels({ 'room:{id}': family, 'news:{id}': family })
+  const flags = ['--history', 'room:* count 200, news:* sender no']
+  const { url, route } = await start(flags, undefined, channels)
+  const { client } = openPage(url, route)
+  const subjects = []
+  await client.subscribe('room:1', ({ subject }) => subjects.push(subject)).ready
+  await client.publish('room:1', 'hello')
+  await expect.poll(() => subjects).toEqual(['ann'])
+  await expect.poll(() => printed).toHaveLength(1)
+  expect(printed[0].split('\n').slice(1)).toEqual([
+    expect.stringContaining('Set sender yes in its history rule for news:*.'),
+  ])
+})
+
+test.each([
+  ['* count 5', 1],
+  ['room:* count 5 sender yes', 0],
+  ['news:* count 5', 0],
+])(
+  'an embedded server with its own rule %s warns %i times of a lost sender',
+  async (history, count) => {
+    const channels = defineChannels({ 'room:{id}': { history: true, publish: yes } })
+    const { warnings } = await startApplication(channels, { directives: { history } })
+    expect(warnings.filter((text) => text.includes('no subject'))).toHaveLength(count)
+  },
+)
 
 test('a gateway on a platform validates through the hook of an Express application', async () => {
   const printed = printedLines()

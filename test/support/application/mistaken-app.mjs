@@ -24,7 +24,12 @@ const isMember =
 
 const schema = z.object({ text: z.string() })
 const channels = defineChannels({
-  'room:{id}': { schema, subscribe: isMember, publish: isMember },
+  'room:{id}': {
+    schema,
+    history: mistake === 'expects senders',
+    subscribe: isMember,
+    publish: isMember,
+  },
   ...(mistake === 'declares orders' && { orders: { subscribe: () => true } }),
   ...(mistake === 'declares history' && { 'user:{id}': { history: true, subscribe: () => true } }),
 })

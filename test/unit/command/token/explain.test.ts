@@ -190,10 +190,12 @@ describe('XPUBLISH and XREAD', () => {
     ['XPUBLISH room:1 news room:1', undefined],
     ['SUBSCRIBE room:1', undefined],
     ['PUBLISH room:denied x', undefined],
-  ])('TOKEN EXPLAIN of %s ends with the hook %s', (line, hook) => {
+  ])('TOKEN EXPLAIN of %s names the hook %s', (line, hook) => {
     const { bed, explain } = session({ ...MEMBER, deny: ['room:denied'] }, PUBLISHER)
     for (const glob of ['room:*', 'room:1']) bed.core.hooks.add(glob, 'onPublish', () => {})
-    expect(/ hook(?: (.+))?$/.exec(explain(line))?.slice(1)).toEqual([hook])
+    expect(/ hook(?: (\S+))?(?: sender no)?$/.exec(explain(line))?.slice(1)).toEqual([hook])
+    // History keeps no shard channels.
+    expect(explain(line).endsWith(' sender no')).toBe(Boolean(hook) && !line.startsWith('S'))
   })
 
   test.each(['XPUBLISH', 'XPUBLISH news room:1', 'XREAD STREAMS room:1', 'XREAD COUNT 1'])(

@@ -45,6 +45,22 @@ test.each([
 })
 
 test.each([
+  [{ history: true, publish: () => true }, false, 1],
+  [{ history: { sender: true } }, false, 1],
+  [{ history: true, publish: () => true }, true, 0],
+  // A released server.
+  [{ history: true, publish: () => true }, undefined, 0],
+  [{ history: { sender: false }, publish: () => true }, false, 0],
+  [{ publish: () => true }, false, 0],
+])('%o with the sender %s gets %i reports', async (definition, sender, count) => {
+  const explain = ({ action }) =>
+    answers({ allowed: true, ...(action === 'publish' && { sender }) })()
+  expect(await reportsOf({ history: async () => ({}), explain }, definition)).toEqual(
+    Array(count).fill(expect.stringContaining('Set sender yes in its history rule for room:*.')),
+  )
+})
+
+test.each([
   ...['*', 'room:*', 'room:{id}'].map((hook) => [`the hook ${hook}`, { explain: hooked(hook) }]),
   [
     'a later outage',
