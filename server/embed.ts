@@ -12,13 +12,14 @@ export type {
 export { BackendError } from '../shared/operations/error.ts'
 export { RespcastError } from './base/errors.ts'
 export type {
+  FastifyRespcast,
   Register,
   RespcastDecorator,
   RespcastHandle,
   RespcastMethods,
 } from './embedding/handle.ts'
 export type { RespcastRoute } from './http/route-names.ts'
-export { attach, type AttachedRespcast } from './embedding/attach.ts'
+export { attach, type AttachedRespcast, type AttachedWithChannels } from './embedding/attach.ts'
 export { embed, type EmbeddedRespcast } from './embedding/framework/embed.ts'
 export type { EmbeddedRouteOptions } from './embedding/framework/methods.ts'
 export type { AttachOptions, EmbeddedOptions, EmbedOptions } from './embedding/options.ts'

@@ -14,6 +14,10 @@ export interface AttachedRespcast extends RespcastMethods {
   close(): Promise<void>
 }
 
+/** The result of `attach` with declared channels, as in `AttachedWithChannels<typeof channels>`. */
+export type AttachedWithChannels<Of extends AnyChannels> = WithChannels<RespcastMethods, Of> &
+  Pick<AttachedRespcast, 'close'>
+
 /** Runs Respcast on a server. This overload comes first for options of the type `any`. */
 export function attach(
   server: Server | HttpsServer,
@@ -23,7 +27,7 @@ export function attach(
 export function attach<Of extends AnyChannels>(
   server: Server | HttpsServer,
   options: AttachOptions & { readonly channels: Of },
-): Promise<WithChannels<RespcastMethods, Of> & Pick<AttachedRespcast, 'close'>>
+): Promise<AttachedWithChannels<Of>>
 /**
  * Runs Respcast on a `node:http` or `node:https` server, before or after it listens. Browsers connect to `/respcast/ws`.
  *

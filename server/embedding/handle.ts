@@ -45,6 +45,9 @@ type BackendMethods = Omit<Backend, keyof RespcastDecorator>
 /** All of `app.respcast`. */
 export interface RespcastMethods extends RespcastDecorator, BackendMethods {}
 
+/** The type of `app.respcast` without registered channels: {@link RespcastMethods}, or a test double. */
+export type FastifyRespcast = OrTestDouble<RespcastMethods, RespcastHandle>
+
 /**
  * Types `app.respcast` by the plugin's option `channels`.
  *
@@ -60,6 +63,6 @@ declare module 'fastify' {
   interface FastifyInstance {
     readonly respcast: Register extends { channels: infer Of extends AnyChannels }
       ? WithChannels<RespcastMethods, Of>
-      : OrTestDouble<RespcastMethods, RespcastHandle>
+      : FastifyRespcast
   }
 }

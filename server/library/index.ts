@@ -28,7 +28,7 @@ import type { TokenMethod, TokenRouteMethod } from './token.ts'
 import { Transport } from './transport.ts'
 
 export type { AsJson } from '../../shared/base/json.ts'
-export type { NamedEvent } from '../../shared/protocol/named-events.ts'
+export type { Anonymous, NamedEvent } from '../../shared/protocol/named-events.ts'
 export { BackendError } from '../../shared/operations/error.ts'
 export type { Member } from '../../shared/operations/listing.ts'
 export type { BatchMessage, CallOptions, PublishOptions } from '../../shared/operations/methods.ts'
@@ -54,7 +54,7 @@ export type { HookHandler, HookOptions, HookRoute } from './hook.ts'
 export type { BackendOptions, JwtOptions } from './settings.ts'
 export type { Snapshot } from '../../shared/protocol/snapshot.ts'
 export type { Schema } from '../../shared/base/standard-schema.ts'
-export type { Grants, TokenRouteOptions } from './token.ts'
+export type { Grants, TokenRoute, TokenRouteOptions } from './token.ts'
 
 /** The backend API. It has no connection to close, and its methods can be destructured. */
 export interface Backend extends OperationMethods {

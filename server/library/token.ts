@@ -28,10 +28,14 @@ export interface TokenRouteOptions<Incoming> {
   grants(user: string, request: Incoming): Grants | PromiseLike<Grants>
 }
 
+/** The handler of `tokenRoute` without declared channels. */
+export type TokenRoute<Incoming = Request> = ((request: Incoming) => Promise<Response>) &
+  Added<Pick<Handler, 'fastify'>>
+
 /** Makes the handler of a token route. The issue time precedes both lookups, so a sign-out or removal during them covers the token. */
 export type TokenRouteMethod = <Incoming = Request>(
   options: TokenRouteOptions<Incoming>,
-) => ((request: Incoming) => Promise<Response>) & Added<Pick<Handler, 'fastify'>>
+) => TokenRoute<Incoming>
 
 /** The issuer, and its secret or private key. */
 export type SigningSettings = TokenSettings &

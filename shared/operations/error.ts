@@ -2,7 +2,16 @@ import type { ErrorCause } from '../protocol/error-cause.ts'
 import { errorPrefix } from '../protocol/error-prefix.ts'
 import { isTemporaryError } from '../protocol/temporary-error.ts'
 import { argumentText } from '../protocol/texts.ts'
-import { boolean, integer, list, object, orNull, string, type ValueOf } from './schema.ts'
+import {
+  boolean,
+  integer,
+  list,
+  object,
+  orNull,
+  string,
+  type Flat,
+  type ValueOf,
+} from './schema.ts'
 
 const CAUSE = {
   code: string('A stable code, such as BADREQUEST or NOPERM.'),
@@ -64,7 +73,8 @@ export class BackendError extends Error implements ErrorCause {
     Object.assign(this, details)
   }
 
-  toJSON(): ErrorFields {
+  // `Flat` lets an application's declarations spell out the fields, since no entry point exports their type.
+  toJSON(): Flat<ErrorFields> {
     return this.#fields
   }
 }

@@ -79,7 +79,7 @@ export function connect(
 }
 
 export type { AsJson } from '../../shared/base/json.ts'
-export type { NamedEvent } from '../../shared/protocol/named-events.ts'
+export type { EmitArguments, NamedEvent } from '../../shared/protocol/named-events.ts'
 export type { CallOptions } from './call-options.ts'
 export type { ChannelMap, DataIn, NameIn, PatternDataIn, Publishable } from './channels.ts'
 export type { RespcastClient } from './client.ts'

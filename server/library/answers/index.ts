@@ -3,4 +3,4 @@
 export { answerChannels } from './channels.ts'
 export type { AnswerRequest, AnswerResult, AnswerRoutesOptions, Chat } from './options.ts'
 export { answerRoutes } from './routes.ts'
-export type { AnswerRoutes } from './routes.ts'
+export type { AnswerHandler, AnswerRoutes } from './routes.ts'

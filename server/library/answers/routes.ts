@@ -33,9 +33,12 @@ type Publisher = Pick<AnswerBackend, 'publish'> & Partial<Record<keyof AnswerBac
 /** Next.js needs an export for each method. */
 type Method = (request: Request, ...context: unknown[]) => Promise<Response>
 
+/** The handler of all three routes. */
+export interface AnswerHandler extends Handler<ServerRequest>, Handler {}
+
 interface Mountable {
   /** Serves all three. If a further argument has a `waitUntil` method, as on workerd and Netlify, it keeps the answer running. */
-  readonly handler: Handler<ServerRequest> & Handler
+  readonly handler: AnswerHandler
 }
 
 /** The routes `POST <api>`, and `GET` and `DELETE <api>/<chatId>/stream`. */

@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, inject, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, inject, test } from 'vitest'
+import { CASES, emitDeclarations } from '../../support/application/exported-results.ts'
 import { folderWith } from '../../support/folder.ts'
 import { pinned, run } from '../../support/programs/packaged.ts'
 import { installPacked } from '../packages/install-packed.ts'
@@ -75,3 +76,22 @@ test.each(['5.0.4', '5.9.3'])(
     expect(stdout).toBe('')
   },
 )
+
+describe.each(['5.9.3', '6.0.3'])('with TypeScript %s', (version) => {
+  const project = folderWith({}, afterAll)
+  const tsc = join(project, 'node_modules/typescript/bin/tsc')
+  const libraries = [
+    '@ai-sdk/react',
+    '@types/node',
+    '@types/react',
+    'ai',
+    'react',
+    'valibot',
+    'vue',
+  ]
+  beforeAll(() => installPacked(project, [`typescript@${version}`, ...pinned(...libraries)]))
+
+  test.each(CASES)('the results of %s have declarations in %s', async (name, format) => {
+    await expect(emitDeclarations(project, tsc, name, format)).resolves.toBeUndefined()
+  })
+})

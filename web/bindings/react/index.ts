@@ -38,7 +38,7 @@ export {
   useRespcast,
   useSubscription,
 } from './hooks.ts'
-export type { Register } from '../store/register.ts'
+export type { Register, SentData } from '../store/register.ts'
 export type {
   EventSubscriptionOptions,
   SubscriptionOptions,

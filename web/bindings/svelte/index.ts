@@ -15,7 +15,7 @@ import type {
   ItemOf,
 } from '../store/channel-store.ts'
 import type { PresenceResult, PresenceStoreOptions } from '../store/presence-store.ts'
-import type { AnyEventSender, EventSender, PublishSnapshot } from '../store/publish-store.ts'
+import type { EventSender, PublishSnapshot } from '../store/publish-store.ts'
 import type {
   ChannelData,
   ChannelEvents,
@@ -175,7 +175,7 @@ export function publisher<Of extends ChannelName>(
 export function publisher<Data = unknown>(
   client: MaybeStore<AnyClient>,
   name: MaybeStore<UndeclaredName | Hint>,
-): ReadableStore<PublishSnapshot<Data> & AnyEventSender>
+): ReadableStore<PublishSnapshot<Data> & EventSender<Record<string, unknown>>>
 export function publisher<Data>(
   client: MaybeStore<AnyClient>,
   name: Name,
@@ -284,7 +284,7 @@ export {
 } from '../../client/index.ts'
 export type { ReadableStore } from './stores.ts'
 export type { EventSender, PublishSnapshot } from '../store/publish-store.ts'
-export type { Register } from '../store/register.ts'
+export type { Register, SentData } from '../store/register.ts'
 export type {
   EventSubscriptionOptions,
   SubscriptionOptions,

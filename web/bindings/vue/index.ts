@@ -20,7 +20,7 @@ import type {
   ChannelStore,
 } from '../store/channel-store.ts'
 import type { PresenceResult, PresenceStoreOptions } from '../store/presence-store.ts'
-import type { AnyEventSender, EventSender, PublishSnapshot } from '../store/publish-store.ts'
+import type { EventSender, PublishSnapshot } from '../store/publish-store.ts'
 import type {
   ChannelData,
   ChannelEvents,
@@ -247,10 +247,10 @@ export function usePublish<Name extends ChannelName>(
  */
 export function usePublish<Data = unknown>(
   name: MaybeRefOrGetter<UndeclaredName | Hint>,
-): VuePublisher<Data> & AnyEventSender
+): VuePublisher<Data> & EventSender<Record<string, unknown>>
 export function usePublish<Data>(
   name: MaybeRefOrGetter<Bytes | null | undefined>,
-): VuePublisher<Data> & AnyEventSender {
+): VuePublisher<Data> & EventSender<Record<string, unknown>> {
   const client = anyClient()
   // Synchronous, so that a message that directly follows a change of name goes to the new channel.
   const state = useStore(name, true, (of) => publishStore<Data>(client, of), 'sync')
@@ -325,7 +325,7 @@ export {
   TokenRouteError,
 } from '../../client/index.ts'
 export type { EventSender, PublishSnapshot } from '../store/publish-store.ts'
-export type { Register } from '../store/register.ts'
+export type { Register, SentData } from '../store/register.ts'
 export type {
   EventSubscriptionOptions,
   SubscriptionOptions,
