@@ -64,6 +64,7 @@ export const LAYERS = {
     'node:diagnostics_channel',
     'node:fs',
     'node:http',
+    'node:http2',
     'node:https',
     'node:net',
     'node:os',

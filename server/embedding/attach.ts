@@ -1,5 +1,7 @@
 import { Server } from 'node:http'
+import type { Http2SecureServer, Http2Server } from 'node:http2'
 import { Server as HttpsServer } from 'node:https'
+import { Server as NetServer } from 'node:net'
 import type { AnyChannels, WithChannels } from '../library/channels/types.ts'
 import { RespcastError } from '../base/errors.ts'
 import type { RespcastMethods } from './handle.ts'
@@ -7,6 +9,9 @@ import { failStart } from './host/pm2.ts'
 import { hasUpgradeRouter } from './host/upgrades.ts'
 import type { AttachOptions } from './options.ts'
 import { checkOptions, runOn } from './run-on.ts'
+
+/** Vite and Hono type their servers as unions with the HTTP/2 servers, so `checkServer` rejects those at run time. */
+type HostServer = Server | HttpsServer | Http2Server | Http2SecureServer
 
 /** The backend's methods, as on `app.respcast`. */
 export interface AttachedRespcast extends RespcastMethods {
@@ -20,12 +25,12 @@ export type AttachedWithChannels<Of extends AnyChannels> = WithChannels<Respcast
 
 /** Runs Respcast on a server. This overload comes first for options of the type `any`. */
 export function attach(
-  server: Server | HttpsServer,
+  server: HostServer,
   options?: AttachOptions & { readonly channels?: undefined },
 ): Promise<AttachedRespcast>
 /** With `channels`, publishing is typed and validated, and `tokenRoute` runs their callbacks. */
 export function attach<Of extends AnyChannels>(
-  server: Server | HttpsServer,
+  server: HostServer,
   options: AttachOptions & { readonly channels: Of },
 ): Promise<AttachedWithChannels<Of>>
 /**
@@ -38,12 +43,9 @@ export function attach<Of extends AnyChannels>(
  *
  * @throws RespcastError The configuration cannot be used, or the RESP port cannot be opened. The server is left as it was.
  */
-export function attach(
-  server: Server | HttpsServer,
-  options?: AttachOptions,
-): Promise<AttachedRespcast>
-export function attach(server: Server, options: AttachOptions = {}): Promise<object> {
-  return attachTo(server, options).catch(failStart)
+export function attach(server: HostServer, options?: AttachOptions): Promise<AttachedRespcast>
+export function attach(server: HostServer, options: AttachOptions = {}): Promise<object> {
+  return attachTo(server as Server, options).catch(failStart)
 }
 
 async function attachTo(server: Server, options: AttachOptions): Promise<AttachedRespcast> {
@@ -54,6 +56,12 @@ async function attachTo(server: Server, options: AttachOptions): Promise<Attache
 }
 
 function checkServer(server: unknown): void {
+  // `node:http2` does not export its server classes.
+  if (server instanceof NetServer && 'updateSettings' in server) {
+    throw new TypeError(
+      "attach does not support HTTP/2 servers, such as Vite's with server.https. Pass a node:http or node:https server, and terminate TLS and HTTP/2 at a proxy",
+    )
+  }
   if (!(server instanceof Server || server instanceof HttpsServer)) {
     throw new TypeError(
       'attach needs a node:http or node:https server. With Express or Koa, pass the result of app.listen(), not the app',

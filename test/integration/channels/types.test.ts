@@ -161,6 +161,35 @@ test.each([
   await expect(compile(folder, ['usage.ts'])).resolves.toBeUndefined()
 })
 
+test("attach takes Vite's and Hono's servers, and no application", async () => {
+  const program = `
+    import type { Server } from 'node:http'
+    import type { Http2SecureServer, Http2Server } from 'node:http2'
+    import { createServer } from 'node:net'
+    import express from 'express'
+    import { attach, type AttachedRespcast, type AttachedWithChannels } from 'respcast'
+    import type { ViteDevServer } from 'vite'
+    import { channels } from './channels.js'
+
+    // The result of serve() in @hono/node-server.
+    declare const hono: Server | Http2Server | Http2SecureServer
+    declare const vite: ViteDevServer
+    for (const server of [hono, vite.httpServer ?? process.exit()]) {
+      const plain: AttachedRespcast = await attach(server)
+      const declared = await attach(server, { channels })
+      declared satisfies AttachedWithChannels<typeof channels>
+      vite.middlewares.use(declared.tokenRoute({ user: () => '42' }))
+    }
+    await attach(vite.httpServer) // no
+    await attach(() => {}) // no
+    await attach(express(), { channels }) // no
+    await attach(createServer()) // no
+  `
+  const folder = folderWith({ 'channels.ts': marked(CHANNELS), 'usage.ts': marked(program) })
+  createApplication(folder, ['@types/express', 'vite'])
+  await expect(compile(folder, ['usage.ts'])).resolves.toBeUndefined()
+})
+
 test.each(['board', 'orders'])('the %s example compiles', async (name) => {
   await expect(runCompiler(join(ROOT, 'web/examples', name), ['-p', '.'])).resolves.toBeUndefined()
 })

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { createServer, request, type Server } from 'node:http'
-import { createServer as createHttp2Server } from 'node:http2'
+import { createSecureServer, createServer as createHttp2Server } from 'node:http2'
 import { createServer as createHttpsServer } from 'node:https'
 import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
@@ -307,10 +307,17 @@ describe('a public interface', () => {
 })
 
 describe('a failure', () => {
-  test.each([[express()], [createHttp2Server()], [3000], [undefined]])(
+  test.each([[express()], [3000], [undefined]])(
     'names the right first argument (%#)',
     async (value) => {
       await expect(attach(value)).rejects.toThrow('pass the result of app.listen()')
+    },
+  )
+
+  test.each([[createHttp2Server()], [createSecureServer({ allowHTTP1: true })]])(
+    'names HTTP/2 as the cause (%#)',
+    async (server) => {
+      await expect(attach(server)).rejects.toThrow('does not support HTTP/2')
     },
   )
 
