@@ -1,6 +1,7 @@
 // Keeps the secrets of `respcast init`, and the state that the server writes beside them, out of git.
 
 import { spawnSync } from 'node:child_process'
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { readRegularFile } from '../../config/files.ts'
 
@@ -25,7 +26,7 @@ export function ignoreLines(secrets: readonly string[]): string[] {
   return [...secrets, ...STATE, ...STATE.map((name) => `[1-9]*/${name}`)].map((name) => `/${name}`)
 }
 
-/** The lines for whose files the folder has no ignore rule. */
+/** The lines for whose files the folder has no ignore rule. None if it shows no sign of git. */
 export function missingIgnoreLines(folder: string, lines: readonly string[]): string[] {
   const exampleOf = (line: string): string => line.slice(1).replaceAll(/(\[1-9\])?\*/g, '1')
   const { status, stdout } = spawnSync(
@@ -36,6 +37,7 @@ export function missingIgnoreLines(folder: string, lines: readonly string[]): st
   if (status === 0 || status === 1)
     return lines.filter((line) => !stdout.split('\n').includes(exampleOf(line)))
   // There is no git, or no repository yet.
+  if (!existsSync(join(folder, GITIGNORE))) return []
   const present = readRegularFile(join(folder, GITIGNORE)).split(/\r?\n/)
   return lines.filter((line) => !present.includes(line))
 }

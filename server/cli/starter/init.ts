@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { existsSync, lstatSync, mkdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { hashPassword } from '../../acl/password.ts'
 import { RespcastError } from '../../base/errors.ts'
@@ -55,7 +55,7 @@ export function init(args: readonly string[]): number {
   return 0
 }
 
-/** @returns Whether it wrote a `.gitignore`. It never changes the user's. */
+/** @returns Whether it wrote a `.gitignore`. In a folder that existed, the user decides what git takes. */
 function writeFiles(options: InitOptions, secrets: Secrets): boolean {
   const folder = resolve(options.folder)
   const files: readonly (readonly [string, string])[] = [
@@ -76,13 +76,9 @@ function writeFiles(options: InitOptions, secrets: Secrets): boolean {
   const written: string[] = []
   try {
     const isNew = mkdirSync(folder, { recursive: true, mode: 0o700 }) !== undefined
-    const ignore = join(folder, GITIGNORE)
-    const lacksIgnore = !lstatSync(ignore, { throwIfNoEntry: false })
-    if (lacksIgnore) {
-      const text = isNew
-        ? ownFolderIgnoreText(CONFIGURATION)
-        : `# The secrets and state of Respcast\n${IGNORE_LINES.join('\n')}\n`
-      writeFileSync(ignore, text, { flag: 'wx' })
+    if (isNew) {
+      const ignore = join(folder, GITIGNORE)
+      writeFileSync(ignore, ownFolderIgnoreText(CONFIGURATION), { flag: 'wx' })
       written.push(ignore)
     }
     for (const [name, text] of files) {
@@ -91,7 +87,7 @@ function writeFiles(options: InitOptions, secrets: Secrets): boolean {
       writeFileSync(path, text, { mode: SECRET_MODE, flag: 'wx' })
       written.push(path)
     }
-    return lacksIgnore
+    return isNew
   } catch (error) {
     for (const path of written) rmSync(path, { force: true })
     const { message } = error as Error

@@ -59,10 +59,13 @@ test('git takes only the configuration from a folder that init has created', asy
   expect(await added(cwd)).toEqual(['a/b/.gitignore', 'a/b/respcast.conf', 'app.js'])
 })
 
-test("in a folder that existed, git also takes the user's files", async () => {
+test("in a folder that existed, init prints ignore rules that spare the user's files", async () => {
   const own = ['1/page.html', 'test/jwt-secret', 'test/token.log', 'token.login.js']
   const cwd = addFiles(folderWith(), Object.fromEntries(own.map((name) => [name, ''])))
-  expect(await commandHere(['init', ...FLAGS], cwd)).toMatchObject({ code: 0, errors: '' })
+  await git(cwd, 'init', '--quiet')
+  const { code, errors } = await commandHere(['init', ...FLAGS], cwd)
+  expect([code, readdirSync(cwd).includes('.gitignore')]).toEqual([0, false])
+  writeFileSync(join(cwd, '.gitignore'), errors.match(/^\/.*/gm).join('\n'))
   await addState(cwd)
   expect(await added(cwd)).toEqual(['.gitignore', 'respcast.conf', ...own].toSorted())
 })

@@ -18,7 +18,7 @@ test(
     const cwd = folderWith()
     const { code, output, errors } = await initIn(cwd)
     expect([code, errors]).toEqual([0, ''])
-    expect(readdirSync(cwd).toSorted()).toEqual(['.gitignore', ...FILES])
+    expect(readdirSync(cwd).toSorted()).toEqual(FILES)
     for (const name of FILES) expect(statSync(join(cwd, name)).mode & 0o777).toBe(0o600)
     const password = /admin with the password (\S{16})\n/.exec(output)?.[1] ?? 'no password'
     for (const name of FILES) expect(readFileSync(join(cwd, name), 'utf8')).not.toContain(password)
