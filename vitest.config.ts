@@ -78,6 +78,9 @@ const SLOW = [
 const ACCESS_PROMISES =
   'test/property/access/{busy-site,in-flight,promises,round-trips,scenarios}.test.ts'
 
+/** Once called, `embed` adopts every server of its process. */
+const EMBED = 'test/integration/embedding/framework/embed.test.ts'
+
 const FROM_TARBALLS = {
   globalSetup: [PREPARE, 'test/release/packages/pack.ts'],
   testTimeout: 240_000,
@@ -101,6 +104,7 @@ const RELEASE_PROJECTS = [
   project('release:engines', ['release/engines'], alone(2, 2)),
   project('release:packages', ['release/packages'], FROM_TARBALLS),
   project('release:hosts', ['release/hosts'], FROM_TARBALLS),
+  project('release:stacks', ['release/stacks'], { ...FROM_TARBALLS, hookTimeout: 600_000 }),
 ]
 
 export default defineConfig({
@@ -127,8 +131,9 @@ export default defineConfig({
           // Also in `quick`, where it may miss the routes that serve `dist/`.
           'test/property/fuzz.test.ts',
         ],
+        exclude: [...defaultExclude, EMBED],
       }),
-      project('integration:isolated', [], { include: [ACCESS_PROMISES], isolate: true }),
+      project('integration:isolated', [], { include: [ACCESS_PROMISES, EMBED], isolate: true }),
       project('integration:built', [], {
         ...BUILT_CLIENT,
         include: [

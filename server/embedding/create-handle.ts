@@ -33,7 +33,7 @@ export function handleOf(
     emit: emitMethod(direct.publish, report),
     position: positionMethod(core, operations),
     onPublish: (pattern, hook) => {
-      checkHook(pattern, hook)
+      checkOnPublish(pattern, hook)
       const warning = checkPattern(pattern)
       if (warning !== undefined) log.warn({ hook: pattern }, warning)
       core.hooks.add(toByteString(pattern), IN_APPLICATION, hook)
@@ -50,7 +50,7 @@ export function handleOf(
 }
 
 /** Checks the arguments of `onPublish`. @throws TypeError */
-export function checkHook(pattern: unknown, hook: unknown): void {
+export function checkOnPublish(pattern: unknown, hook: unknown): void {
   if (typeof pattern !== 'string' || pattern === '' || typeof hook !== 'function') {
     throw new TypeError(
       "onPublish needs a channel pattern and a function, as in onPublish('room:*', hook)",

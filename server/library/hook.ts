@@ -49,8 +49,7 @@ export type HookMethod = (decide: HookFunction, options?: HookOptions) => HookHa
 /** Builds `hook`. @param log The default of `onError`. */
 export function hookMethod(keysOf: HookParts['keysOf'], log: (error: unknown) => void): HookMethod {
   return (decide, options = {}) => {
-    if (typeof decide !== 'function') throw badArgument('hook', 'must be a function')
-    checkOptions(options, { maxBodyBytes: 'a positive number', onError: 'a function' })
+    checkHookArguments(decide, options)
     const notify = async (error: unknown): Promise<unknown> =>
       options.onError ? options.onError(error) : log(error)
     const parts: HookParts = {
@@ -70,6 +69,12 @@ export function hookMethod(keysOf: HookParts['keysOf'], log: (error: unknown) =>
     })
     return handler as HookHandler
   }
+}
+
+/** Checks the arguments of `hook`. @throws {BackendError} */
+export function checkHookArguments(decide: unknown, options: HookOptions): void {
+  if (typeof decide !== 'function') throw badArgument('hook', 'must be a function')
+  checkOptions(options, { maxBodyBytes: 'a positive number', onError: 'a function' })
 }
 
 function headersOf(status: number): Record<string, string> {

@@ -3,9 +3,10 @@
 import { RespcastError } from '../../base/errors.ts'
 import { needsSeparateServer } from './separate-server.ts'
 
-/** The variables that serverless platforms set for a function. Netlify's run on Lambda. */
+/** The variables that serverless platforms set for a function. */
 const SERVERLESS = {
   VERCEL: 'Vercel',
+  NETLIFY: 'Netlify',
   AWS_LAMBDA_FUNCTION_NAME: 'AWS Lambda',
   FUNCTION_TARGET: 'Google Cloud Functions',
   FUNCTIONS_WORKER_RUNTIME: 'Azure Functions',

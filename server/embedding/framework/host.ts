@@ -126,7 +126,9 @@ export class Host {
 
   /** Logs a problem, unless it has been logged recently. */
   report(text: string, error?: unknown): void {
-    const fields = error instanceof Error ? { cause: error.message } : {}
+    const config = this.#instance?.running?.gateway.core.config
+    const isHidden = config?.boolean('hide-user-data-from-log') === true
+    const fields = error instanceof Error && !isHidden ? { cause: error.message } : {}
     const nowMs = systemClock.monotonicMs()
     if (nowMs - (this.#reportedMs.get(text) ?? -Infinity) < REPEAT_MS) return
     this.#reportedMs.set(text, nowMs)

@@ -6,13 +6,14 @@ import { OPERATION_NAMES } from '../../../shared/operations/table.ts'
 import type { Family } from '../../library/channels/family.ts'
 import type { ChannelRoute, ChannelRouteOptions } from '../../library/channels/types.ts'
 import { consumeMethod, type ConsumeMethod } from '../../library/consume.ts'
-import { hookMethod, type HookMethod } from '../../library/hook.ts'
+import type { HookFunction } from '../../library/hook-call.ts'
+import { checkHookArguments, type HookOptions } from '../../library/hook.ts'
 import { handlerOf, type Handler } from '../../library/http/handler.ts'
 import { noteArrivals } from '../../library/http/incoming.ts'
 import { rawOf } from '../../library/raw-backend.ts'
 import { checkRouteOptions } from '../../library/token-route/route.ts'
 import { stoppedError } from '../../api/in-process.ts'
-import { checkHook } from '../create-handle.ts'
+import { checkOnPublish } from '../create-handle.ts'
 import type { RespcastMethods } from '../handle.ts'
 import type { Running } from '../run-on.ts'
 import type { Host } from './host.ts'
@@ -83,10 +84,11 @@ function lazyMethods(host: Host, families: readonly Family[], select: Select): o
       report: (error) => host.report('the token route failed', error),
     })
   }
-  const hook = (...args: Parameters<HookMethod>): Handler<unknown> => {
-    const [decide = () => undefined, options] = args
-    // Only for its check of the arguments.
-    hookMethod(() => [], Boolean)(decide, options)
+  const hook = (
+    decide: HookFunction = () => undefined,
+    options: HookOptions = {},
+  ): Handler<unknown> => {
+    checkHookArguments(decide, options)
     return handlerOf({
       needsRawBody: true,
       answer: (incoming) =>
@@ -95,7 +97,7 @@ function lazyMethods(host: Host, families: readonly Family[], select: Select): o
     })
   }
   const onPublish: RespcastMethods['onPublish'] = (pattern, decide) => {
-    checkHook(pattern, decide)
+    checkOnPublish(pattern, decide)
     host.addHook(pattern, decide)
   }
   return { ...Object.fromEntries(forwarded), tokenRoute, hook, onPublish, consume: consumeOn(host) }

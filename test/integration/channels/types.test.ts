@@ -40,7 +40,7 @@ const SERVER = `
   import { answerRoutes } from 'respcast/answers'
   import express from 'express'
   import fastify, { type FastifyRequest } from 'fastify'
-  import plugin, { attach } from 'respcast'
+  import plugin, { attach, embed, type EmbeddedRespcast } from 'respcast'
   import { createBackend } from 'respcast/backend'
   import { publishStream } from 'respcast/stream'
   import { channels, untyped } from './channels.js'
@@ -51,7 +51,10 @@ const SERVER = `
   await app.register(plugin, { channels })
   const backend = createBackend({ channels })
   const attached = await attach(createServer(), { channels })
-  ${['attached', 'backend', 'app.respcast']
+  const embedded: EmbeddedRespcast<typeof channels> = embed({ channels })
+  embedded.tokenRoute({ user: (_request: Request, event: { id: string }) => event.id })
+  backend.tokenRoute({ user: (_request: Request, event: { id: string }) => event.id }) // no
+  ${['attached', 'embedded', 'backend', 'app.respcast']
     .map(
       (respcast) => `
     await ${respcast}.publish(\`org:\${org}:orders\`, { id })
@@ -146,6 +149,32 @@ const PAGE = `
   vue.usePublish('inbox:1').publish({ id: 1 }) // no
   react.usePublish('inbox:1').publish({ id: 1 }) // no
   const { status, error } = vue.useSubscription('inbox:1')
+
+  type Dated = { text: string; at?: Date | undefined }
+  declare const dated: svelte.Snapshot<Dated[]>, orders: svelte.Snapshot<{ id: number }[]>
+  declare function toStore<Value>(get: () => Value): svelte.ReadableStore<Value>
+  declare function stateOf<State>(store: svelte.ReadableStore<State>): State
+  ${[
+    (options) => `react.useChannel('inbox:1', ${options})`,
+    (options) => `vue.useChannel('inbox:1', ${options}).value`,
+    (options) => `stateOf(svelte.channel(store, 'inbox:1', ${options}))`,
+  ]
+    .map((use) => {
+      const dateAfter = (more) =>
+        `${use(`{ ...dated, itemKey: ({ text }) => text, ${more} }`)}.value[0]?.at?.getTime()`
+      return `
+    ${dateAfter('')}
+    ${dateAfter('reduce: (rows, { data }) => [...rows, data]')} // no
+    ${dateAfter('reduce: (rows, { data }) => [...rows, { ...data, at: new Date() }]')}
+  `
+    })
+    .join('')}
+  const shared: svelte.ClientStore = store
+  shared.subscribe((own) => own.publish('inbox:1', { text: 1 })) // no
+  svelte.channel(shared, 'org:1:orders', toStore(() => ({ ...orders, itemKey: ({ id }) => id }))).subscribe(({ value }) => value[0]?.id)
+  svelte.channel(shared, 'org:1:orders', toStore(() => ({ ...orders, itemKey: ({ key }) => key }))) // no
+  svelte.channel(shared, 'inbox:1', toStore(() => ({ ...dated, itemKey: ({ text }: Dated) => text })))
+  stateOf(svelte.channel(shared, 'inbox:1', toStore(() => ({ ...dated, reduce: (rows: Dated[], { data }) => [...rows, data] })))).value[0]?.at?.getTime() // no
   export const text: string | undefined = status.value === 'denied' ? error.value : ''
 `
 

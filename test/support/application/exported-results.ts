@@ -122,6 +122,7 @@ export const APPLICATIONS: Readonly<Record<string, Application>> = {
     rows: {
       attaching: 'api.attach(given, { channels })',
       ...declaredBackendRows('attached', 'awaited(attaching)'),
+      ...declaredBackendRows('own', 'api.embed({ channels })'),
       ...declaredBackendRows('decorated', 'fastify().respcast'),
     },
   },

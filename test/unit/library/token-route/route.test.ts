@@ -1,3 +1,4 @@
+import { Readable } from 'node:stream'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { createBackend, defineChannels } from '../../../../server/library/index.ts'
 import { claimsOf } from '../../../../shared/token/decode.ts'
@@ -125,13 +126,21 @@ test.each([
   expect((await routeOf({})(request)).status).toBe(status)
 })
 
-test.each([(request) => ({ request }), (raw) => ({ req: { raw }, body() {} })])(
-  'finds the request in the context of a framework (%#)',
-  async (wrap) => {
-    const response = await routeOf({ a: { subscribe: yes } })(wrap(tokenRequest(['a'])))
-    expect(grantsOf(await response.text()).subscribe).toEqual(['a'])
-  },
-)
+/** As h3 1 wraps the request of Node.js. */
+const h3Event = ({ body }) => ({
+  node: { req: Object.assign(Readable.fromWeb(body), { httpVersion: '1.1', headers: {} }) },
+  headers: new Headers({ user: 'ann' }),
+})
+
+test.each([
+  (request) => ({ request }),
+  (raw) => ({ req: { raw }, body() {} }),
+  (req) => ({ req }),
+  h3Event,
+])('finds the request in the context of a framework (%#)', async (wrap) => {
+  const response = await routeOf({ a: { subscribe: yes } })(wrap(tokenRequest(['a'])))
+  expect(grantsOf(await response.text()).subscribe).toEqual(['a'])
+})
 
 test('no callback runs without a user', async () => {
   const subscribe = vi.fn<() => boolean>()
