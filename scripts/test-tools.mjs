@@ -196,6 +196,7 @@ const TOOLS = {
   'release:packages': others,
   'release:compatibility': [chromium, upstream, program('git'), program('python3')],
   'release:hosts': [upstream, chromium, program('git'), program('ps', 'procps')],
+  'release:stacks': [upstream, chromium],
   'release:access': [upstream, program('curl'), program('zsh')],
   'release:properties': [],
   'release:redis': [redis],

@@ -9,9 +9,13 @@ interface NamedBlock {
   readonly text: string
 }
 
-/** The blocks of a page that name a file, in order. */
-export function namedBlocks(page: string): readonly NamedBlock[] {
-  const text = readFileSync(join(ROOT, page), 'utf8')
+/** The blocks of a page, or of one of its sections, that name a file, in order. @throws Error There is no such section. */
+export function namedBlocks(page: string, section?: string): readonly NamedBlock[] {
+  const whole = readFileSync(join(ROOT, page), 'utf8')
+  const text = section
+    ? whole.split(/^## /m).find((each) => each.startsWith(`${section}\n`))
+    : whole
+  if (text === undefined) throw new Error(`${page} has no section ${section}`)
   return [...text.matchAll(/^```(\w+) (\S+)\n([^]*?)^```$/gm)].map(
     ([, language = '', file = '', block = '']) => ({ language, file, text: block }),
   )

@@ -1,0 +1,4 @@
+import { describeRecipe } from './recipe.suite.ts'
+import { ASTRO } from './stacks.ts'
+
+describeRecipe(ASTRO)

@@ -1,0 +1,4 @@
+import { describeRecipe } from './recipe.suite.ts'
+import { NUXT } from './stacks.ts'
+
+describeRecipe(NUXT)

@@ -1,0 +1,205 @@
+// What each framework's generator writes, and its stock commands. Only Nest's generator works without a download from its code host.
+
+export interface Stack {
+  readonly name: string
+  /** The heading of its recipe. */
+  readonly section: string
+  readonly packages: readonly string[]
+  /** Arguments of `npx` that create the project in the working folder. */
+  readonly generator?: readonly string[]
+  readonly files: Readonly<Record<string, string>>
+  /** The folder of the files that all recipes share. */
+  readonly serverFolder: string
+  /** The source of `userIdOf`'s parameter, and of the `Cookie` header in it. */
+  readonly session: readonly [parameter: string, cookie: string]
+  /** A change that the guide asks for in its text. */
+  readonly adapt?: (text: string) => string
+  readonly dev: string
+  readonly build: string
+  readonly start: string
+  readonly check: readonly string[]
+  /** Its page is rendered in the browser. */
+  readonly isSinglePage?: boolean
+}
+
+const ICON = '<link rel="icon" href="data:," />'
+const ON_PORT = '--host 127.0.0.1 --port $PORT'
+
+const sveltekit = (major: number, tsconfig: object, adapt = (text: string) => text): Stack => ({
+  name: `SvelteKit ${major}`,
+  section: 'SvelteKit',
+  packages: [
+    ...(major === 2
+      ? ['@sveltejs/kit@2', '@sveltejs/adapter-node@5']
+      : ['@sveltejs/kit', '@sveltejs/adapter-node']),
+    ...['@sveltejs/vite-plugin-svelte', 'svelte', 'svelte-check', 'typescript@6', 'vite'],
+  ],
+  files: {
+    'vite.config.ts': `
+      import adapter from '@sveltejs/adapter-node'
+      import { sveltekit } from '@sveltejs/kit/vite'
+      export default { plugins: [sveltekit({ adapter: adapter() })] }`,
+    'tsconfig.json': JSON.stringify({
+      ...tsconfig,
+      compilerOptions: { strict: true, skipLibCheck: true },
+    }),
+    'src/app.html': `<!doctype html><head>${ICON}%sveltekit.head%</head><body><div>%sveltekit.body%</div></body>`,
+    'src/routes/api/control/+server.ts': `
+      import { control } from '#lib/server/control.js'
+      export const POST = async ({ url }) => new Response(await control(url.href))`,
+  },
+  serverFolder: 'src/lib/server',
+  session: ['event: { request: Request }', "event.request.headers.get('cookie')"],
+  adapt,
+  dev: `vite dev ${ON_PORT}`,
+  build: 'vite build',
+  start: 'node build',
+  check: ['svelte-kit sync', 'svelte-check --fail-on-warnings'],
+})
+
+export const SVELTEKIT = sveltekit(3, { extends: '$app/tsconfig', include: ['src'] })
+
+export const SVELTEKIT_2 = sveltekit(2, { extends: './.svelte-kit/tsconfig.json' }, (text) =>
+  text.replaceAll('#lib', '$lib'),
+)
+
+export const NUXT: Stack = {
+  name: 'Nuxt',
+  section: 'Nuxt',
+  packages: ['nuxt', 'vue', 'vue-router', 'vue-tsc', 'typescript@6'],
+  files: {
+    'nuxt.config.ts': `export default defineNuxtConfig({ compatibilityDate: '2025-07-15' })`,
+    'tsconfig.json': JSON.stringify({
+      files: [],
+      references: ['app', 'server', 'shared', 'node'].map((part) => ({
+        path: `./.nuxt/tsconfig.${part}.json`,
+      })),
+    }),
+    'public/favicon.ico': '',
+    'app/app.vue': '<template><NuxtPage /></template>',
+    'server/api/control.post.ts':
+      'export default defineEventHandler((event) => control(event.path))',
+  },
+  serverFolder: 'server/utils',
+  session: ["event: import('h3').H3Event", "getHeader(event, 'cookie')"],
+  dev: `nuxt dev ${ON_PORT}`,
+  build: 'nuxt build',
+  start: 'node .output/server/index.mjs',
+  check: ['nuxt typecheck'],
+}
+
+export const REACT_ROUTER: Stack = {
+  name: 'React Router',
+  section: 'React Router',
+  packages: [
+    ...['react-router', '@react-router/node', '@react-router/serve', '@react-router/dev', 'isbot'],
+    ...['react', 'react-dom', '@types/react', '@types/react-dom', 'typescript', 'vite'],
+  ],
+  files: {
+    'vite.config.ts': `
+      import { reactRouter } from '@react-router/dev/vite'
+      export default { plugins: [reactRouter()] }`,
+    // The build then runs a server of its own.
+    'react-router.config.ts': `export default { ssr: true, prerender: ['/'] }`,
+    'tsconfig.json': JSON.stringify({
+      include: ['app/**/*', 'app/.server/**/*', '.react-router/types/**/*'],
+      compilerOptions: {
+        ...{ module: 'es2022', moduleResolution: 'bundler', target: 'es2022', jsx: 'react-jsx' },
+        ...{ strict: true, skipLibCheck: true, noEmit: true, verbatimModuleSyntax: true },
+        types: ['node', 'vite/client'],
+        rootDirs: ['.', './.react-router/types'],
+      },
+    }),
+    'app/root.tsx': `
+      import { Outlet, Scripts } from 'react-router'
+      export default () => <html><head>${ICON}</head><body><Outlet /><Scripts /></body></html>`,
+    'app/routes/control.ts': `
+      import { control } from '../.server/control.js'
+      export const action = ({ request }: { request: Request }) => control(request.url)`,
+  },
+  serverFolder: 'app/.server',
+  session: ['request: Request', "request.headers.get('cookie')"],
+  adapt: (text) =>
+    text.replace('] satisfies RouteConfig', "route('api/control', 'routes/control.ts')$&"),
+  dev: `react-router dev ${ON_PORT}`,
+  build: 'react-router build',
+  start: 'react-router-serve build/server/index.js',
+  check: ['react-router typegen', 'tsc'],
+}
+
+export const ASTRO: Stack = {
+  name: 'Astro',
+  section: 'Astro',
+  packages: ['astro', '@astrojs/node', '@astrojs/check', 'typescript@6'],
+  files: {
+    'astro.config.mjs': `
+      import node from '@astrojs/node'
+      export default { output: 'server', adapter: node({ mode: 'standalone' }) }`,
+    'tsconfig.json': JSON.stringify({
+      extends: 'astro/tsconfigs/strict',
+      include: ['.astro/types.d.ts', 'src'],
+      compilerOptions: { types: ['node'] },
+    }),
+    'public/favicon.ico': '',
+    'src/pages/api/control.ts': `
+      import { control } from '../../server/control.js'
+      export const POST = async ({ url }: { url: URL }) => new Response(await control(url.href))`,
+  },
+  serverFolder: 'src/server',
+  session: ['context: { request: Request }', "context.request.headers.get('cookie')"],
+  dev: `astro dev ${ON_PORT}`,
+  build: 'astro build',
+  start: 'node dist/server/entry.mjs',
+  check: ['astro check'],
+}
+
+export const NEST: Stack = {
+  name: 'NestJS',
+  section: 'NestJS',
+  packages: [],
+  generator: [
+    ...['--yes', '@nestjs/cli', 'new', 'application', '--directory=.', '--package-manager=npm'],
+    ...['--skip-install', '--skip-git', '--skip-skills', '--no-observe', '--no-interactive'],
+  ],
+  files: {
+    'src/app.module.ts': `
+      import { Module } from '@nestjs/common'
+      import { AppController } from './app.controller.js'
+      import { AppService } from './app.service.js'
+      import { OrdersController } from './orders.controller.js'
+      import { PageController } from './page.controller.js'
+      @Module({ controllers: [AppController, OrdersController, PageController], providers: [AppService] })
+      export class AppModule {}`,
+    'src/page.controller.ts': `
+      import { readFileSync } from 'node:fs'
+      import { Controller, Get, Header, Param, Post, Req } from '@nestjs/common'
+      import { control } from './control.js'
+      @Controller()
+      export class PageController {
+        @Post('api/control') control(@Req() { url }: { url: string }) { return control(url) }
+        @Get('orders/:org') page() { return readFileSync('frontend/index.html', 'utf8') }
+        @Get('orders.js') @Header('content-type', 'text/javascript')
+        script() { return readFileSync('frontend/orders.js', 'utf8') }
+        @Get('client/:name') @Header('content-type', 'text/javascript')
+        client(@Param('name') name: string) { return readFileSync('node_modules/respcast/dist/client/' + name, 'utf8') }
+      }`,
+    'frontend/index.html': `<!doctype html>${ICON}<main><p></p><ul></ul></main>
+      <script type="importmap">{ "imports": { "respcast/client": "/client/client.js" } }</script>
+      <script>
+        const $ = (selector) => document.querySelector(selector)
+        const rowOf = ({ title }) => Object.assign(document.createElement('li'), { textContent: title })
+        const showOrders = (orders) => $('ul').replaceChildren(...orders.map(rowOf))
+        const showViewers = (users) => $('p')?.replaceChildren('Viewing: ' + users.join(', '))
+        const showDenial = () => $('main').replaceChildren('Access denied')
+      </script>
+      <script type="module" src="/orders.js"></script>`,
+  },
+  serverFolder: 'src',
+  session: ['request: { headers: { cookie?: string } }', 'request.headers.cookie'],
+  adapt: (text) => text.replace('process.env.PORT ?? 3000', "$&, '127.0.0.1'"),
+  dev: 'nest start --watch',
+  build: 'nest build',
+  start: 'node dist/main',
+  check: ['tsc -p tsconfig.build.json --noEmit'],
+  isSinglePage: true,
+}
