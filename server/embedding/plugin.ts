@@ -9,6 +9,7 @@ import { openHostWebSocketRoute } from './host/websocket.ts'
 import type { HttpHost } from '../http/http-host.ts'
 import { ROUTE_NAMES, type RespcastRoute } from '../http/route-names.ts'
 import { enabledGroups } from '../http/route-table.ts'
+import { inScope } from '../http/scope.ts'
 import type { Tracing } from '../http/tracing.ts'
 
 interface RespcastPluginOptions {
@@ -33,13 +34,13 @@ export const respcastPlugin = fastifyPlugin<RespcastPluginOptions>(async (app, o
   app.decorate('respcast', handleOf(core, tracing, options.warningLog ?? log, options.families))
   if (routes.includes('websocket')) {
     const path = config.text('ws-path')
-    await app.register(async (scope) => openHostWebSocketRoute(scope, entrance, path), { prefix })
+    await inScope(app, (scope) => openHostWebSocketRoute(scope, entrance, path), { prefix })
   }
   for (const group of enabledGroups(config).filter(({ name }) => routes.includes(name))) {
     const open: OpenRoutes = (scope, path) => clientRoutes.open(scope, group.routes(entrance, path))
     // `http-api` is opt-in, so a conflict with the application's route fails the start.
     await (config.source(group.directive).kind === 'default' && group.name !== 'api'
       ? openUnlessTaken(app, log, { ...group, prefix }, open)
-      : app.register(async (scope) => open(scope, group.path), { prefix }))
+      : inScope(app, (scope) => open(scope, group.path), { prefix }))
   }
 })

@@ -1,6 +1,7 @@
 import type { FastifyInstance } from 'fastify'
 import type { Logger } from '../../base/log.ts'
 import type { PathRoutes } from '../../http/route-table.ts'
+import { inScope } from '../../http/scope.ts'
 
 /** Adds built-in routes. */
 export type OpenRoutes = (scope: FastifyInstance, path: string) => void | Promise<void>
@@ -27,7 +28,8 @@ export async function openUnlessTaken(
   const methods: readonly string[] = [method, 'OPTIONS']
   let isTaken = false
   const constraint = addSwitch(app, () => !isTaken)
-  await app.register(
+  await inScope(
+    app,
     async (scope) => {
       base = scope.prefix.replace(/\/$/, '') + path
       scope.addHook('onRoute', (route) => {

@@ -22,6 +22,7 @@ import { Logins, type ClientEntrance } from './logins.ts'
 import { RequestRates } from './rates.ts'
 import type { ClientRoute, Exchange } from './route.ts'
 import { UnsentResponses } from './unsent.ts'
+import { inScope } from '../scope.ts'
 
 declare module 'fastify' {
   interface FastifyRequest {
@@ -71,7 +72,7 @@ export class ClientRoutes {
 
   async open(app: FastifyInstance, routes: readonly ClientRoute[]): Promise<void> {
     // The scope keeps the body parser away from an embedding application.
-    await app.register(async (scope) => {
+    await inScope(app, async (scope) => {
       scope.decorateRequest('respcastEntry', undefined)
       readBodiesAsBytes(
         scope,

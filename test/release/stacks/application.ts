@@ -76,7 +76,8 @@ export async function createApplication(stack: Stack, folder: string) {
     write('src/main.ts', adapt(read('src/main.ts')))
   } else write('package.json', '{ "type": "module", "imports": { "#lib/*": "./src/lib/*" } }')
   const install = ['install', '--no-audit', '--no-fund', '--ignore-scripts', '--engine-strict']
-  await run(folder, 'npm', [...install, inject('tarballs').server], env)
+  const kind = stack.bundlesRespcast ? '--save-dev' : '--save'
+  await run(folder, 'npm', [...install, kind, inject('tarballs').server], env)
   if (!stack.generator) {
     const group = stack.section === 'SvelteKit' ? ['--save-dev'] : []
     await run(folder, 'npm', [...install, ...group, '@types/node@24', ...stack.packages], env)

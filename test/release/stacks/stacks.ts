@@ -18,6 +18,8 @@ export interface Stack {
   readonly build: string
   readonly start: string
   readonly check: readonly string[]
+  /** Respcast is a development dependency, as is usual in SvelteKit, whose adapter then bundles it. */
+  readonly bundlesRespcast?: boolean
   /** Its page is rendered in the browser. */
   readonly isSinglePage?: boolean
 }
@@ -54,6 +56,7 @@ const sveltekit = (major: number, tsconfig: object, adapt = (text: string) => te
   dev: `vite dev ${ON_PORT}`,
   build: 'vite build',
   start: 'node build',
+  bundlesRespcast: major === 2,
   check: ['svelte-kit sync', 'svelte-check --fail-on-warnings'],
 })
 
