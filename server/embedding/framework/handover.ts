@@ -9,13 +9,12 @@ import { isDevelopment } from './environment.ts'
 const PATIENCE_MS = 5_000
 const POLL_MS = 50
 
-let channel: (BroadcastChannel & EventTarget) | undefined
+let channel: BroadcastChannel | undefined
 
 /** Tells the earlier threads that this one serves the application. @param onReplaced Runs when a later thread does so. */
 export function takeOver(onReplaced: () => void): void {
   if (channel || isMainThread || !isDevelopment()) return
-  // The published types lack that it is an event target.
-  channel = new BroadcastChannel('respcast.embed').unref() as BroadcastChannel & EventTarget
+  channel = new BroadcastChannel('respcast.embed').unref()
   channel.addEventListener('message', (event) => {
     if ((event as Event & { readonly data: number }).data > threadId) onReplaced()
   })

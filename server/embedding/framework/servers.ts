@@ -21,6 +21,8 @@ const SIGNS_OF_LIFE = [
   'http.server.response.finish',
 ]
 
+const CONNECTION_EVENTS = ['connection', 'secureConnection']
+
 /** The arguments of a server's event about a request. */
 export type RequestEvent =
   | [event: 'request' | 'checkContinue', request: IncomingMessage, response: ServerResponse]
@@ -66,8 +68,18 @@ export function adopt(server: Server, owner: Adopter): () => void {
     owner.serve(event, () => emit(...args))
     return true
   })
-  const unwrapClose = onServerClose(server, (drained) => owner.onClose(drained))
+  const sockets = new Set<Socket>()
+  const onConnection = (socket: Socket): void => {
+    sockets.add(socket.once('close', () => sockets.delete(socket)))
+  }
+  for (const event of CONNECTION_EVENTS) server.on(event, onConnection)
+  const unwrapClose = onServerClose(server, (drained) => {
+    // Browsers open spare connections. Node.js would wait for them, and the application has no server on which to end them.
+    for (const socket of sockets) if (socket.bytesRead === 0) socket.destroy()
+    return owner.onClose(drained)
+  })
   return () => {
+    for (const event of CONNECTION_EVENTS) server.off(event, onConnection)
     unwrapClose()
     unwrapEmit()
     upgrades.close()

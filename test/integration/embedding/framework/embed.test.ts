@@ -2,8 +2,11 @@ import { once } from 'node:events'
 import { readdirSync, readFileSync } from 'node:fs'
 import { createServer, request } from 'node:http'
 import { createSecureServer } from 'node:http2'
+import { createServer as createHttpsServer } from 'node:https'
+import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { setImmediate as turn } from 'node:timers/promises'
+import { connect as connectTls } from 'node:tls'
 import { promisify } from 'node:util'
 import express from 'express'
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest'
@@ -60,6 +63,12 @@ async function listen(server = createServer(echo), port = 0) {
     return closed
   })
   return server
+}
+
+async function tlsOptions() {
+  const files = await makeCertificates()
+  onTestFinished(() => files.remove())
+  return { cert: readFileSync(files.server.cert), key: readFileSync(files.server.key) }
 }
 
 async function ask(server, line, headers = {}) {
@@ -160,10 +169,7 @@ describe.each(['before', 'after'])('with a server that listens %s the call', (or
   )
 
   test("an upgrade works on an HTTP/2 server that allows HTTP/1, as Vite's does", async () => {
-    const files = await makeCertificates()
-    onTestFinished(() => files.remove())
-    const [cert, key] = [files.server.cert, files.server.key].map((path) => readFileSync(path))
-    const server = createSecureServer({ cert, key, allowHTTP1: true }, echo)
+    const server = createSecureServer({ ...(await tlsOptions()), allowHTTP1: true }, echo)
     await setUp(server)
     await expect(upgrade(`wss://${addressOf(server)}/respcast/ws`)).resolves.toBeDefined()
   })
@@ -256,6 +262,27 @@ describe('closing', () => {
         await close(server)
       }
       expect([await kept(), hasState()]).toEqual([['"/1"', '"/2"', '"/3"'], !testing])
+    },
+  )
+
+  test.each(['http', 'https'])(
+    'a connection to an %s server that sent nothing is ended, and a running request is not',
+    async (kind) => {
+      application()
+      const isTls = kind === 'https'
+      const server = await listen(isTls ? createHttpsServer(await tlsOptions(), echo) : undefined)
+      const [spare, busy] = [1, 2].map(() => {
+        const place = { host: '127.0.0.1', port: server.address().port, rejectUnauthorized: false }
+        return (isTls ? connectTls : connect)(place).on('error', () => undefined)
+      })
+      await once(spare.resume(), isTls ? 'secureConnect' : 'connect')
+      busy.write('POST / HTTP/1.1\r\nHost: a\r\nConnection: close\r\nContent-Length: 1\r\n\r\n')
+      await once(server, 'request')
+      const closed = close(server)
+      await new Promise((resolve) => spare.once('close', resolve))
+      busy.write('x')
+      expect(await text(busy)).toContain('own x')
+      await closed
     },
   )
 
