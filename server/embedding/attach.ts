@@ -44,6 +44,11 @@ export function attach<Of extends AnyChannels>(
  * @throws RespcastError The configuration cannot be used, or the RESP port cannot be opened. The server is left as it was.
  */
 export function attach(server: HostServer, options?: AttachOptions): Promise<AttachedRespcast>
+/** Last, because `Parameters<typeof attach>` takes this overload. */
+export function attach(
+  server: Server | HttpsServer,
+  options?: AttachOptions,
+): Promise<AttachedRespcast>
 export function attach(server: HostServer, options: AttachOptions = {}): Promise<object> {
   return attachTo(server as Server, options).catch(failStart)
 }

@@ -3,15 +3,15 @@ import type { AddressInfo } from 'node:net'
 import type { PublishHook } from '../../../shared/protocol/hook/publish-hook.ts'
 import type { Family } from '../../library/channels/family.ts'
 import { stoppedError } from '../../api/in-process.ts'
-import { systemClock } from '../../base/clock.ts'
 import { configOf } from '../config.ts'
-import { emitWarning } from '../host/log.ts'
+import { publicAddressOf } from '../host/listener.ts'
 import type { EmbeddedOptions } from '../options.ts'
 import { PROFILE, type Profile } from '../profile.ts'
-import { DEFAULT_PREFIX, type Running } from '../run-on.ts'
+import { DEFAULT_PREFIX } from '../run-on.ts'
 import { isDevelopment } from './environment.ts'
 import { takeOver } from './handover.ts'
-import { Instance, type Declaration } from './instance.ts'
+import { Instance, type Declaration, type Started } from './instance.ts'
+import { reporterOf, type Report } from './problems.ts'
 import {
   adopt,
   answerUnavailable,
@@ -27,17 +27,15 @@ const DIRECTIVES: Profile['directives'] = {
   'upstream-share-memory': 'yes',
 }
 
-/** Every page retries a start that fails, so its error is logged at most this often. */
-const REPEAT_MS = 60_000
-
 const REPLACED =
-  'embed() was called again with other channels, which replace the first ones and their hooks. Call it in one module, and import the result'
+  'embed() was called again, which replaces the earlier channels and hooks. Call it in one module, and import the result'
 
 interface Declared extends Declaration {
   readonly options: EmbeddedOptions
   readonly templates: string
   /** With its final slash. */
   readonly prefix: string
+  readonly report: Report
 }
 
 /**
@@ -47,6 +45,8 @@ interface Declared extends Declaration {
 export class Host {
   #declared!: Declared
   #instance: Instance | undefined
+  /** The one before it, which may still be stopping. */
+  #previous: Instance | undefined
   /** Resolves when every earlier instance has stopped. */
   #stopped: Promise<unknown> = Promise.resolve()
   /** With those that are closing. */
@@ -59,7 +59,6 @@ export class Host {
   #hasClosed = false
   /** A newer thread has taken over. */
   #isRetired = false
-  readonly #reportedMs = new Map<string, number>()
 
   constructor() {
     watchServers((server) => this.#adopt(server))
@@ -70,17 +69,25 @@ export class Host {
     return this.#declared
   }
 
+  get isRunning(): boolean {
+    return this.#instance?.running !== undefined
+  }
+
   /** Puts a call of `embed` in effect. */
   declare(given: EmbeddedOptions, families: readonly Family[]): void {
-    const templates = families.map(({ template }) => template).join(' ')
-    const before = (this.#declared as Declared | undefined)?.templates ?? templates
+    const before = this.#declared as Declared | undefined
     const profile: Profile = { directives: DIRECTIVES, expectsProxy: isDevelopment() }
-    const options = { ...given, [PROFILE]: profile }
-    const prefix = (given.prefix ?? DEFAULT_PREFIX).replace(/\/?$/, '/')
-    this.#declared = { options, templates, prefix, hooks: new Map() }
-    if (before !== templates && !isDevelopment() && !given.testing) this.report(REPLACED)
+    const templates = families.map(({ template }) => template).join(' ')
+    this.#declared = {
+      options: { ...given, [PROFILE]: profile } as EmbeddedOptions,
+      templates,
+      prefix: (given.prefix ?? DEFAULT_PREFIX).replace(/\/?$/, '/'),
+      hooks: new Map(),
+      report: reporterOf(given.log, () => this.#instance?.hidesUserData === true),
+    }
+    const isLoss = before && (before.templates !== templates || before.hooks.size > 0)
+    if (isLoss && !isDevelopment() && !given.testing) this.report(REPLACED)
     void this.stop()
-    this.#reportedMs.clear()
     this.#hasClosed = false
     this.#wake()
     for (const server of this.#servers) if (!this.#wants(server)) this.#release(server)
@@ -98,10 +105,12 @@ export class Host {
   }
 
   /** Runs a call once Respcast has started. Calls keep their order. */
-  async call<Result>(run: (running: Running) => Result | Promise<Result>): Promise<Result> {
+  async call<Result>(run: (running: Started) => Result | Promise<Result>): Promise<Result> {
     this.#calls++
     try {
-      return await run(await this.#use().started)
+      // A stop waits for the hooks, so their own calls cannot wait for the next start.
+      const instance = this.#previous?.runsHooks ? this.#previous : this.#use()
+      return await run(await instance.started)
     } finally {
       if (--this.#calls === 0 && this.#hasClosed) void this.stop()
     }
@@ -118,34 +127,36 @@ export class Host {
 
   /** Stops Respcast until its next use. */
   async stop(): Promise<void> {
-    const stopping = this.#instance?.stop()
+    const instance = this.#instance
     this.#instance = undefined
-    if (stopping) this.#stopped = Promise.all([this.#stopped, this.#reported(stopping)])
+    if (instance) {
+      this.#previous = instance
+      const stopped = this.#reported(instance.stop()).then(() => {
+        if (this.#previous === instance) this.#previous = undefined
+      })
+      this.#stopped = this.#stopped.then(() => stopped)
+    }
     await this.#stopped
   }
 
   /** Logs a problem, unless it has been logged recently. */
-  report(text: string, error?: unknown): void {
-    const config = this.#instance?.running?.gateway.core.config
-    const isHidden = config?.boolean('hide-user-data-from-log') === true
-    const fields = error instanceof Error && !isHidden ? { cause: error.message } : {}
-    const nowMs = systemClock.monotonicMs()
-    if (nowMs - (this.#reportedMs.get(text) ?? -Infinity) < REPEAT_MS) return
-    this.#reportedMs.set(text, nowMs)
-    const { log } = this.#declared.options
-    if (log) log.error(fields, text)
-    else emitWarning(fields, text)
+  report(text: string, cause?: unknown): void {
+    this.#declared.report(text, cause)
   }
 
   #use(): Instance {
     if (this.#isRetired) throw stoppedError()
     if (this.#instance) return this.#instance
     const instance = (this.#instance = new Instance(this.#declared, this.#servers, this.#stopped))
-    instance.started.catch((error: unknown) => {
-      if (this.#instance === instance) this.#instance = undefined
-      // A call that is not awaited, or a page, has no other way to learn the cause.
-      this.report('Respcast cannot start', error)
-    })
+    instance.started.then(
+      // After a shutdown, the warning for a job that never listens would be wrong.
+      () => this.#hasClosed && instance.group.emit('listening'),
+      (error: unknown) => {
+        if (this.#instance === instance) this.#instance = undefined
+        // A call that is not awaited, or a page, has no other way to learn the cause.
+        this.report('Respcast cannot start', error)
+      },
+    )
     this.#wake()
     return instance
   }
@@ -179,7 +190,7 @@ export class Host {
       claims: ({ url = '' }) => url.startsWith(this.#declared.prefix),
       serve: (event, pass) => {
         hasPages = true
-        this.#serve(event, pass)
+        this.#serve(server, event, pass)
       },
       onClose: (drained) => this.#onClose(server, hasPages, drained),
     })
@@ -191,8 +202,19 @@ export class Host {
       void this.stop()
     })
     this.#instance?.group.emit('listening')
+    if (publicAddressOf(server)) void this.#restartIfUnsafe()
     this.#startUnlessLazy()
     this.#wake()
+  }
+
+  /** One that started without a public server was checked only for loopback. Its restart fails with the reason. */
+  async #restartIfUnsafe(): Promise<void> {
+    const instance = this.#instance
+    const running = await instance?.started.catch(() => undefined)
+    const isUnsafe = running?.gateway.core.config.source('http-bind').kind === 'default'
+    if (!isUnsafe || this.#instance !== instance) return
+    void this.stop()
+    this.#use()
   }
 
   #release(server: Server): void {
@@ -201,16 +223,17 @@ export class Host {
     this.#servers.delete(server)
   }
 
-  #serve(event: RequestEvent, pass: () => void): void {
-    if (this.#instance?.running) {
-      const [name, ...args] = event
-      if (!this.#instance.group.emit(name, ...args)) pass()
-      return
-    }
-    // A page that connects now would keep the closing server open.
-    if (this.#isRetired || !this.#isListening) return answerUnavailable(event)
+  #serve(server: Server, event: RequestEvent, pass: () => void): void {
+    // A server listens again before the last one has drained.
+    if (this.#instance?.isClosing && server.listening) void this.stop()
+    const instance = this.#instance
+    // A new page would keep a closing server open. An instance that closes with it rejects those itself.
+    if (this.#isRetired || !(server.listening || instance?.isClosing))
+      return answerUnavailable(event)
+    const [name, ...args] = event
+    if (instance?.running) return void (instance.group.emit(name, ...args) || pass())
     this.#use().started.then(
-      () => this.#serve(event, pass),
+      () => this.#serve(server, event, pass),
       () => answerUnavailable(event),
     )
   }
@@ -222,10 +245,10 @@ export class Host {
     if (instance && !stays) void this.#reported(instance.stop(drained))
     else if (instance && hasPages) void instance.disconnectPages()
     await drained
-    this.#release(server)
+    if (!server.listening) this.#release(server)
     if (stays) return
     this.#hasClosed = !this.#isListening
-    await this.stop()
+    if (this.#hasClosed || this.#instance?.isClosing) await this.stop()
     this.#startUnlessLazy()
   }
 

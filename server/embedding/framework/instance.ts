@@ -1,5 +1,6 @@
 import type { Server } from 'node:http'
 import type { PublishHook } from '../../../shared/protocol/hook/publish-hook.ts'
+import { formatPosition } from '../../../shared/protocol/position.ts'
 import type { Stop } from '../close.ts'
 import { ServerGroup } from '../host/server-group.ts'
 import type { AttachOptions } from '../options.ts'
@@ -14,13 +15,21 @@ export interface Declaration {
   readonly hooks: Map<string, PublishHook>
 }
 
+/** An instance that has started. */
+export interface Started extends Running {
+  /** The position before its first message. Unknown with an upstream. */
+  readonly firstPosition: string | undefined
+}
+
 /** One life of an embedded Respcast, from its start to its stop. */
 export class Instance {
   /** The server that it runs on. */
   readonly group: ServerGroup
-  readonly started: Promise<Running>
+  readonly started: Promise<Started>
   /** Set once `started` has resolved. */
-  running: Running | undefined
+  running: Started | undefined
+  /** It admits no more pages, and serves calls until it has stopped. */
+  isClosing = false
   readonly #declaration: Declaration
 
   /** @param previous Resolves when the instance before this one has released the folder. */
@@ -30,12 +39,22 @@ export class Instance {
     this.started = this.#start(previous)
   }
 
-  async #start(previous: Promise<unknown>): Promise<Running> {
+  get runsHooks(): boolean {
+    return (this.running?.gateway.core.clients.hooked.size ?? 0) > 0
+  }
+
+  get hidesUserData(): boolean {
+    return this.running?.gateway.core.config.boolean('hide-user-data-from-log') === true
+  }
+
+  async #start(previous: Promise<unknown>): Promise<Started> {
     await previous
     const { options, hooks } = this.#declaration
     if (!options.testing) checkPlatform()
-    const running = await afterPrevious(() => runOn(this.group, options))
-    this.running = running
+    const parts = await afterPrevious(() => runOn(this.group, options))
+    const { config, history } = parts.gateway.core
+    const firstPosition = config.text('upstream') ? undefined : formatPosition(history.head)
+    const running = (this.running = { ...parts, firstPosition })
     // Before the next timer, when pages' messages begin to pass.
     for (const pattern of hooks.keys()) this.addHook(pattern)
     return running
@@ -54,6 +73,7 @@ export class Instance {
 
   /** Without `drained`, it does not wait for the application's requests: they may be waiting for the next instance. */
   readonly stop: Stop = async (drained) => {
+    this.isClosing = true
     const running = await this.started.catch(() => undefined)
     if (!drained) void running?.gateway.shutdown.closePages(() => false)
     await running?.stop(drained)

@@ -1,11 +1,15 @@
 // The result of `embed`. Each method starts Respcast if it is not running, and then calls the method of `attach`.
 
+import { bytesIn } from '../../../shared/base/bytes.ts'
 import { boundTo } from '../../../shared/base/options.ts'
 import { reportUnawaited } from '../../../shared/base/unawaited.ts'
 import { OPERATION_NAMES } from '../../../shared/operations/table.ts'
+import type { LossWarning } from '../../library/channels/encode.ts'
 import type { Family } from '../../library/channels/family.ts'
+import { withChannels } from '../../library/channels/payloads.ts'
 import type { ChannelRoute, ChannelRouteOptions } from '../../library/channels/types.ts'
 import { consumeMethod, type ConsumeMethod } from '../../library/consume.ts'
+import { emitMethod } from '../../library/emit.ts'
 import type { HookFunction } from '../../library/hook-call.ts'
 import { checkHookArguments, type HookOptions } from '../../library/hook.ts'
 import { handlerOf, type Handler } from '../../library/http/handler.ts'
@@ -15,8 +19,8 @@ import { checkRouteOptions } from '../../library/token-route/route.ts'
 import { stoppedError } from '../../api/in-process.ts'
 import { checkOnPublish } from '../create-handle.ts'
 import type { RespcastMethods } from '../handle.ts'
-import type { Running } from '../run-on.ts'
 import type { Host } from './host.ts'
+import type { Started } from './instance.ts'
 
 /** Options of `tokenRoute` with `embed`. */
 export interface EmbeddedRouteOptions<Incoming, Context = unknown> extends Omit<
@@ -38,36 +42,62 @@ export interface EmbeddedMethods {
   close(this: void): Promise<void>
 }
 
-/** Applications often do not await these. */
-const PUBLISHING = new Set(['publish', 'spublish', 'publishBatch', 'emit'])
-
 const ASYNC_METHODS = [
   ...OPERATION_NAMES,
-  ...(['spublish', 'publishBatch', 'emit', 'token', 'snapshot'] as const),
+  ...(['spublish', 'publishBatch', 'token', 'snapshot'] as const),
 ]
-
-type Select = (running: Running) => RespcastMethods
 
 /** Builds the result of `embed`. */
 export function methodsOf(host: Host, families: readonly Family[]): object {
+  const report = (error: unknown): void => host.report('a message was not published', error)
+  const warnOfLoss: LossWarning = (template, losses) =>
+    host.report(`a message for '${template}' loses data as JSON`, losses)
+  const forward =
+    (name: (typeof ASYNC_METHODS)[number]) =>
+    (...given: unknown[]) => {
+      const args = given.map((each) => copyOf(each))
+      const result = host.call(({ methods }): unknown =>
+        Reflect.apply(rawOf(methods)[name], undefined, args),
+      )
+      // Applications often do not await these.
+      return name === 'publish' || name === 'spublish' ? reportUnawaited(result, report) : result
+    }
+  const operations = Object.fromEntries(
+    ASYNC_METHODS.map((name) => [name, forward(name)]),
+  ) as unknown as RespcastMethods
+  const raw = {
+    ...operations,
+    ...handlersOf(host, families, ({ methods }) => rawOf(methods)),
+    emit: emitMethod(operations.publish, report),
+    consume: consumeOn(host),
+  }
   return {
-    ...lazyMethods(host, families, ({ methods }) => methods),
-    raw: lazyMethods(host, families, ({ methods }) => rawOf(methods)),
+    // Payloads are validated and encoded at the call, since the caller may change them while Respcast starts.
+    ...withChannels(raw, families, report, warnOfLoss),
+    ...handlersOf(host, families, ({ methods }) => methods),
+    raw,
     close: () => host.stop(),
   }
 }
 
-function lazyMethods(host: Host, families: readonly Family[], select: Select): object {
-  const forwarded = ASYNC_METHODS.map((name) => {
-    const method = (...args: unknown[]): Promise<unknown> => {
-      const result = host.call((running): unknown =>
-        Reflect.apply(select(running)[name], undefined, args),
-      )
-      if (!PUBLISHING.has(name)) return result
-      return reportUnawaited(result, (error) => host.report('a message was not published', error))
-    }
-    return [name, method] as const
-  })
+/** Copies the arrays, plain objects and bytes in an argument. No operation nests them deeper. */
+function copyOf(value: unknown, depth = 5): unknown {
+  if (typeof value !== 'object' || value === null || depth === 0) return value
+  const bytes = bytesIn(value)
+  if (bytes) return Buffer.from(bytes)
+  if (Array.isArray(value)) return value.map((item) => copyOf(item, depth - 1))
+  if (Object.getPrototypeOf(value) !== Object.prototype) return value
+  return Object.fromEntries(
+    Object.entries(value).map(([key, item]) => [key, copyOf(item, depth - 1)]),
+  )
+}
+
+/** The methods that check their arguments and return at once. */
+function handlersOf(
+  host: Host,
+  families: readonly Family[],
+  select: (running: Started) => RespcastMethods,
+): Pick<RespcastMethods, 'tokenRoute' | 'hook' | 'onPublish'> {
   const tokenRoute = (options: EmbeddedRouteOptions<unknown>): Handler<unknown> => {
     checkRouteOptions(options, families)
     noteArrivals()
@@ -100,21 +130,31 @@ function lazyMethods(host: Host, families: readonly Family[], select: Select): o
     checkOnPublish(pattern, decide)
     host.addHook(pattern, decide)
   }
-  return { ...Object.fromEntries(forwarded), tokenRoute, hook, onPublish, consume: consumeOn(host) }
+  return { tokenRoute, hook, onPublish } as unknown as ReturnType<typeof handlersOf>
 }
 
 /** A loop waits for a server, so that one at the top of a module does not run in a build. It ends with the Respcast that it reads. */
 function consumeOn(host: Host): ConsumeMethod {
   return (...args) => {
     const { declaration } = host
-    let source: Running | undefined
+    let source: Started | undefined
     const isClosed = (): boolean =>
       source ? source.gateway.core.admission.closing : host.declaration !== declaration
-    const read = async (channels: never, options: { signal?: AbortSignal }): Promise<unknown> => {
-      if (!source) await host.whenServing(options.signal)
+    const read = async (
+      channels: Record<string, string>,
+      options: { signal?: AbortSignal },
+    ): Promise<unknown> => {
+      if (source) return source.methods.read(channels, options)
+      const isEarly = !host.isRunning
+      await host.whenServing(options.signal)
       if (isClosed() || options.signal?.aborted) throw stoppedError()
-      source ??= await host.call((running) => running)
-      return source.methods.read(channels, options)
+      source = await host.call((running) => running)
+      // The call that starts Respcast may publish before this read.
+      const now = (isEarly && source.firstPosition) || '$'
+      const starts = Object.entries(channels).map(
+        ([name, from]) => [name, from === '$' ? now : from] as const,
+      )
+      return source.methods.read(Object.fromEntries(starts), options)
     }
     return consumeMethod({
       read: read as RespcastMethods['read'],

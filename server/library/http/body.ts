@@ -14,15 +14,17 @@ export interface Body {
 /** Finds the body of a request. @param isShared Leaves a `Request` readable for the application. */
 export function bodyOf(incoming: unknown, isShared = false): Body {
   const request = webRequestOf(incoming)
-  if (request) {
-    if (request.bodyUsed || request.body?.locked) return {}
+  const node = Object(incoming) as ServerRequest & { readonly rawBody?: unknown }
+  if (request?.bodyUsed || request?.body?.locked) {
+    // An application may put the parsed body on an h3 event. On Hono's context, `body` is a method.
+    if (request === incoming || typeof node.body === 'function') return {}
+  } else if (request) {
     const { body } = isShared ? request.clone() : request
     // Cancelling one branch of a cloned body would wait for the other.
     return { unread: body && isShared ? chunksOf(body.getReader()) : ((body ?? []) as Chunks) }
   }
   const stream = Object(requestOf(incoming)) as ServerRequest & Chunks
   if (stream.readableDidRead === false) return { unread: stream }
-  const node = Object(incoming) as ServerRequest & { readonly rawBody?: unknown }
   const raw = [node.rawBody, node.body].find((each) => each instanceof Uint8Array)
   return { raw, ...('body' in node && { parsed: node.body }) }
 }

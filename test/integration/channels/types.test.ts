@@ -169,6 +169,8 @@ const PAGE = `
   `
     })
     .join('')}
+  export const generic = <Data, Value>(options: svelte.ReadableStore<svelte.ChannelOptions<Data, Value>>) =>
+    svelte.channel<Data, Value>(store, new Uint8Array(), options)
   const shared: svelte.ClientStore = store
   shared.subscribe((own) => own.publish('inbox:1', { text: 1 })) // no
   svelte.channel(shared, 'org:1:orders', toStore(() => ({ ...orders, itemKey: ({ id }) => id }))).subscribe(({ value }) => value[0]?.id)
@@ -209,6 +211,7 @@ test("attach takes Vite's and Hono's servers, and no application", async () => {
       declared satisfies AttachedWithChannels<typeof channels>
       vite.middlewares.use(declared.tokenRoute({ user: () => '42' }))
     }
+    export const end = (server: Parameters<typeof attach>[0]) => server.closeAllConnections()
     await attach(vite.httpServer) // no
     await attach(() => {}) // no
     await attach(express(), { channels }) // no

@@ -40,7 +40,7 @@ type Name = MaybeStore<Bytes | null | undefined>
 
 /** TypeScript types the callbacks within `toStore(() => …)` before it has inferred `Value`. An item then has the type of a message's data. */
 interface StoredOptions<Data, Value> extends Omit<ChannelOptions<Data, Value>, 'itemKey'> {
-  itemKey?(item: [ItemOf<Value>] extends [never] ? Data : ItemOf<Value>): unknown
+  itemKey?(item: ItemOf<Value> | ([ItemOf<Value>] extends [never] ? Data : never)): unknown
 }
 
 const UNREAD =

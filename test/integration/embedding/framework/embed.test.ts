@@ -33,6 +33,8 @@ afterEach(() => void vi.unstubAllEnvs())
 /** An application in a working folder of its own. */
 function application(options = {}) {
   const { folder, warnings } = workingFolder()
+  // Replaces the last test's call without a warning.
+  embed({ channels, server: 1, testing: true })
   const respcast = embed({ channels, ...options })
   onTestFinished(respcast.close)
   const route = respcast.tokenRoute({ user: () => 'ann' })
@@ -194,6 +196,25 @@ test('calls before the start keep their order, and one that is not awaited is re
   expect((await kept()).length).toBeGreaterThan(4)
 })
 
+test.each(['before', 'after'])('arguments are read at a call %s the start', async (when) => {
+  const declared = defineChannels({ 'room:{id}': { history: true } })
+  const { respcast, kept } = application({ channels: declared })
+  if (when === 'after') await kept()
+  const [value, bytes] = [{ n: 1 }, Buffer.from('1')]
+  const batch = [{ channel: 'room:1', payload: bytes }]
+  const calls = [
+    respcast.publish('room:1', value),
+    respcast.raw.publish('room:1', bytes),
+    respcast.raw.emit('room:1', 'a', value),
+    respcast.raw.publishBatch(batch),
+  ]
+  value.n = 2
+  bytes.write('2')
+  batch.length = 0
+  await Promise.all(calls)
+  expect(await kept()).toEqual(['{"n":1}', '1', expect.stringContaining('{"n":1}'), '1'])
+})
+
 test("the token route passes the handler's second argument to user", async () => {
   const { respcast } = application()
   const route = respcast.tokenRoute({
@@ -290,8 +311,59 @@ describe('closing', () => {
     const port = await freePort()
     const { respcast } = application({ directives: { port } })
     await close(await listen())
+    const listeners = process.listenerCount('exit')
     await respcast.publish('room:1', 'late')
     await expect.poll(() => listen(createServer(), port)).toBeDefined()
+    // One that stays would warn that the process never listened.
+    await expect.poll(() => process.listenerCount('exit')).toBe(listeners)
+  })
+
+  test.each(['the same', 'another'])(
+    'pages connect to %s server that listens before the last has drained',
+    async (which) => {
+      const { respcast, page } = application()
+      const old = await listen(createServer(() => {}))
+      await page(old)
+      void ask(old, 'GET /stream').catch(() => undefined)
+      const [, stream] = await once(old, 'request')
+      old.close()
+      const { seen } = await page(await listen(which === 'another' ? undefined : old))
+      stream.end()
+      if (which === 'another') await once(old, 'close')
+      await turn()
+      expect(await respcast.publish('room:1', 'a')).toBe(1)
+      await expect.poll(() => seen).toEqual(['a'])
+    },
+  )
+
+  test('an upgrade that waits for the start does not hold its server', async () => {
+    application({ testing: true })
+    const server = await listen()
+    const upgrading = upgrade(`ws://${addressOf(server)}/respcast/ws`)
+    const emit = server.emit
+    server.emit = (event, ...args) => {
+      const result = emit(event, ...args)
+      if (event === 'upgrade') server.close()
+      return result
+    }
+    await expect(upgrading).rejects.toThrow('503')
+  })
+
+  test('a hook can still publish while respcast.close() waits for it, and that starts nothing', async () => {
+    const { respcast, page, kept } = application()
+    let closed
+    respcast.onPublish('room:*', async () => {
+      await turn()
+      closed = respcast.close()
+      await turn()
+      await respcast.publish('room:1', 'hook')
+    })
+    const { client } = await page(await listen())
+    await client.publish('room:1', 'page')
+    client.close()
+    await closed
+    await (await attach(createServer(), { channels })).close()
+    expect(await kept()).toEqual(['"hook"', '"page"'])
   })
 
   test('one of two servers disconnects only if it has pages, and Respcast goes on', async () => {
@@ -359,10 +431,11 @@ describe('after an edit', () => {
     expect([gaps, warnings()]).toEqual([[], []])
   })
 
-  test('outside development, a call with other channels is reported', () => {
-    const { warnings } = application()
-    embed({ channels: defineChannels({ other: {} }) })
-    embed({ channels, testing: true })
+  test.each(['channels', 'hooks'])('outside development, a loss of %s is reported', (lost) => {
+    const { respcast, warnings } = application()
+    embed({ channels })
+    if (lost === 'hooks') respcast.onPublish('room:*', () => undefined)
+    embed({ channels: lost === 'hooks' ? channels : defineChannels({ other: {} }) })
     expect(warnings()).toEqual([expect.stringContaining('Call it in one module')])
   })
 })
@@ -378,6 +451,30 @@ test('a loop at the top of the module begins with the server, and ends with it',
   await close(server)
   expect(await next).toEqual({ done: true })
 })
+
+test('a loop gets the message of the call that starts Respcast, and no older one', async () => {
+  const { respcast } = application()
+  await respcast.publish('room:1', 'old')
+  await respcast.close()
+  const loop = respcast.consume('room:1')
+  const first = loop.next()
+  await respcast.publish('room:1', 'new')
+  expect((await first).value.payload).toBe('"new"')
+})
+
+test.each(['before', 'after'])(
+  'a Redis port without a password is rejected on a public interface, %s a first call',
+  async (when) => {
+    const { respcast, warnings } = application({ directives: { port: await freePort() } })
+    if (when === 'after') await respcast.publish('room:1', 'a')
+    const server = createServer(echo)
+    const address = server.address.bind(server)
+    server.address = () => ({ ...address(), address: '0.0.0.0' })
+    await listen(server)
+    await expect.poll(warnings).toEqual([expect.stringContaining('only safe on loopback')])
+    await expect(upgrade(`ws://${addressOf(server)}/respcast/ws`)).rejects.toThrow('503')
+  },
+)
 
 test.each([
   ['development', 0],

@@ -2,7 +2,9 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { Worker } from 'node:worker_threads'
+import { build } from 'vite'
 import { expect, onTestFinished, test } from 'vitest'
+import { createApplication } from '../../../compatibility/support/application.ts'
 import { folderWith } from '../../../support/folder.ts'
 import { ROOT } from '../../../support/process.ts'
 import { run } from '../../../support/programs/packaged.ts'
@@ -69,13 +71,26 @@ test.each(['attach', 'embed'])(
 )
 
 test.each(['workerd', 'edge-light'])(
-  'with the condition %s, every export is there, and embed names the separate server',
+  'a bundle for %s has every export, and embed names the separate server',
   async (condition) => {
-    const program = `const api = await import('respcast'); console.log(Object.keys(api).join()); api.embed({})`
-    const args = [`--conditions=${condition}`, '--input-type=module', '--eval', program]
-    const names = Object.keys(await import(built('embed.js'))).toSorted()
-    await expect(run(ROOT, process.execPath, args)).rejects.toThrow(
-      new RegExp(`^${names.join()}$.*an edge runtime.*separate server`, 'ms'),
+    const root = folderWith({
+      'entry.js': "export * from 'respcast'\nexport { default } from 'respcast'",
+    })
+    createApplication(root)
+    await build({
+      root,
+      logLevel: 'silent',
+      ssr: { target: 'webworker', noExternal: true, resolve: { conditions: [condition] } },
+      build: { ssr: 'entry.js' },
+    })
+    const bundle = await import(join(root, 'dist/entry.js'))
+    expect(Object.keys(bundle).toSorted()).toEqual(
+      Object.keys(await import(built('embed.js'))).toSorted(),
     )
+    expect(() => bundle.embed({})).toThrow(/an edge runtime.*separate server/)
+
+    const program = "import { embed } from 'respcast'; console.log(embed.name)"
+    const args = [`--conditions=${condition}`, '--input-type=module', '--eval', program]
+    expect((await run(root, process.execPath, args)).stdout).toBe('embed\n')
   },
 )

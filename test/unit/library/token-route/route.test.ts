@@ -135,8 +135,9 @@ const h3Event = ({ body }) => ({
 test.each([
   (request) => ({ request }),
   (raw) => ({ req: { raw }, body() {} }),
-  (req) => ({ req }),
+  (req) => ({ req, headers: req.headers }),
   h3Event,
+  (req) => (void req.text(), { req, headers: req.headers, body: { channels: ['a'] } }),
 ])('finds the request in the context of a framework (%#)', async (wrap) => {
   const response = await routeOf({ a: { subscribe: yes } })(wrap(tokenRequest(['a'])))
   expect(grantsOf(await response.text()).subscribe).toEqual(['a'])
