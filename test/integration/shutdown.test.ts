@@ -222,6 +222,19 @@ describe('the plugin', () => {
       ['hello'],
     ],
     [
+      'whose parent repeats the signal just as that listener is removed',
+      `let repeats = 0
+      const repeat = (name) => name === 'SIGTERM' && repeats-- > 0 && process.kill(process.pid)
+      for (const each of process.listeners('removeListener'))
+        process.off('removeListener', each).on('removeListener', each).on('removeListener', repeat)
+      process.on('SIGTERM', function last() {
+        repeats = 2
+        process.off('SIGTERM', last)
+      })`,
+      [null, 'SIGTERM'],
+      ['hello'],
+    ],
+    [
       'with its own',
       `process.once('SIGTERM', () => setTimeout(() => app.respcast.publish('room:1', 'bye').then(() => app.close()), 100))`,
       [0, null],

@@ -18,7 +18,9 @@ let isEnding = false
 export function beforeUnhandledSignal(stop: () => Promise<void>): () => void {
   if (stops.size === 0) {
     for (const signal of SIGNALS) process.prependListener(signal, onSignal)
-    process.on('removeListener', onRemoved)
+    const emitter: NodeJS.EventEmitter = process
+    // Before Node.js restores the default action, which a signal that a parent process repeats would meet.
+    emitter.prependListener('removeListener', onRemoved)
   }
   stops.add(stop)
   return () => {
