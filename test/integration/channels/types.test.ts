@@ -101,6 +101,7 @@ const PAGE = `
   import * as react from 'respcast/react'
   import * as svelte from 'respcast/svelte'
   import * as vue from 'respcast/vue'
+  import { computed, unref } from 'vue'
   import type { channels } from './channels.js'
 
   declare module 'respcast/MODULE' { interface Register { channels: typeof channels } }
@@ -152,7 +153,9 @@ const PAGE = `
 
   type Dated = { text: string; at?: Date | undefined }
   declare const dated: svelte.Snapshot<Dated[]>, orders: svelte.Snapshot<{ id: number }[]>
-  declare function toStore<Value>(get: () => Value): svelte.ReadableStore<Value>
+  // As in svelte/store. Inference treats it differently from the binding's own type.
+  interface Readable<Value> { subscribe(this: void, run: (value: Value) => void, invalidate?: () => void): () => void }
+  declare function toStore<Value>(get: () => Value): Readable<Value>
   declare function stateOf<State>(store: svelte.ReadableStore<State>): State
   ${[
     (options) => `react.useChannel('inbox:1', ${options})`,
@@ -172,6 +175,26 @@ const PAGE = `
   export const generic = <Data, Value>(options: svelte.ReadableStore<svelte.ChannelOptions<Data, Value>>) =>
     svelte.channel<Data, Value>(store, new Uint8Array(), options)
   const shared: svelte.ClientStore = store
+  ${[
+    (use) => `stateOf(svelte.${use[0]}(store, toStore(() => NAME)))`,
+    (use) => `stateOf(svelte.${use[0]}(store, toStore(() => org ? NAME : null)))`,
+    (use) => `stateOf(svelte.${use[0]}(store, NAME))`,
+    (use) => `unref(vue.${use[1]}(computed(() => NAME)))`,
+    (use) => `unref(vue.${use[1]}(() => NAME))`,
+  ]
+    .map((stateWith) => {
+      const [channel, publisher] = [
+        ['channel', 'useChannel'],
+        ['publisher', 'usePublish'],
+      ].map((use) => stateWith(use).replace('NAME', '`org:${org}:orders` as const'))
+      return `
+    ${channel}.value?.data.id.toFixed()
+    ${publisher}.publish({ id: 1 })
+    ${publisher}.publish({ text: '' }) // no
+    ${channel.replace('orders', 'order')} // no
+  `
+    })
+    .join('')}
   shared.subscribe((own) => own.publish('inbox:1', { text: 1 })) // no
   svelte.channel(shared, 'org:1:orders', toStore(() => ({ ...orders, itemKey: ({ id }) => id }))).subscribe(({ value }) => value[0]?.id)
   svelte.channel(shared, 'org:1:orders', toStore(() => ({ ...orders, itemKey: ({ key }) => key }))) // no

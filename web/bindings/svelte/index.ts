@@ -38,6 +38,9 @@ import type { MaybeStore, ReadableStore } from './stores.ts'
 /** Undefined or null: not known yet. */
 type Name = MaybeStore<Bytes | null | undefined>
 
+/** The store comes first. TypeScript 5 and 6 would otherwise infer the store itself as the name, and fall back to every channel. */
+type NameOrStore<Of extends string> = ReadableStore<NameArgument<Of>> | NameArgument<Of>
+
 /** TypeScript types the callbacks within `toStore(() => …)` before it has inferred `Value`. An item then has the type of a message's data. */
 interface StoredOptions<Data, Value> extends Omit<ChannelOptions<Data, Value>, 'itemKey'> {
   itemKey?(item: ItemOf<Value> | ([ItemOf<Value>] extends [never] ? Data : never)): unknown
@@ -49,7 +52,7 @@ const UNREAD =
 /** A declared channel has its own data type. */
 export function channel<Of extends ChannelName, Value = Message<ChannelData<Of>> | undefined>(
   client: MaybeStore<AnyClient>,
-  name: IfDeclared<MaybeStore<NameArgument<Of>>, never>,
+  name: IfDeclared<NameOrStore<Of>, never>,
   options?:
     | ChannelOptions<NoInfer<ChannelData<Of>>, Value>
     | ReadableStore<StoredOptions<NoInfer<ChannelData<Of>>, Value>>,
@@ -163,7 +166,7 @@ export function presence<Info = unknown, Of extends ChannelName = ChannelName>(
 /** A declared channel has its own data type. */
 export function publisher<Of extends ChannelName>(
   client: MaybeStore<AnyClient>,
-  name: IfDeclared<MaybeStore<NameArgument<Of>>, never>,
+  name: IfDeclared<NameOrStore<Of>, never>,
 ): ReadableStore<PublishSnapshot<SentData<Of>> & EventSender<ChannelEvents<Of>>>
 /**
  * Publishes to a channel, and keeps the outcome for the component to show.

@@ -87,12 +87,18 @@ export interface VueChannelOptions<Data, Value> extends Omit<
   readonly initial?: Value | Readonly<Ref<Value>>
 }
 
+/** The containers come first. TypeScript 5 and 6 would otherwise infer a getter itself as the name, and fall back to every channel. */
+type NameOrSource<Name extends string> =
+  | (() => NameArgument<Name>)
+  | Readonly<Ref<NameArgument<Name>>>
+  | MaybeRefOrGetter<NameArgument<Name>>
+
 /** A declared channel has its own data type. */
 export function useChannel<
   Name extends ChannelName,
   Value = Message<ChannelData<Name>> | undefined,
 >(
-  name: IfDeclared<MaybeRefOrGetter<NameArgument<Name>>, never>,
+  name: IfDeclared<NameOrSource<Name>, never>,
   options?: VueChannelOptions<NoInfer<ChannelData<Name>>, Value>,
 ): Readonly<ShallowRef<ChannelSnapshot<Value>>>
 /** With `from` or `latest`, each message has a position. */
@@ -236,7 +242,7 @@ export function usePresence<Info = unknown, Name extends ChannelName = ChannelNa
 
 /** A declared channel has its own data type. */
 export function usePublish<Name extends ChannelName>(
-  name: IfDeclared<MaybeRefOrGetter<NameArgument<Name>>, never>,
+  name: IfDeclared<NameOrSource<Name>, never>,
 ): VuePublisher<SentData<Name>> & EventSender<ChannelEvents<Name>>
 /**
  * Publishes to a channel, and keeps the outcome for the component to show.

@@ -340,7 +340,7 @@ describe('closing', () => {
     application({ testing: true })
     const server = await listen()
     const upgrading = upgrade(`ws://${addressOf(server)}/respcast/ws`)
-    const emit = server.emit
+    const emit = server.emit.bind(server)
     server.emit = (event, ...args) => {
       const result = emit(event, ...args)
       if (event === 'upgrade') server.close()
@@ -351,7 +351,7 @@ describe('closing', () => {
 
   test('a hook can still publish while respcast.close() waits for it, and that starts nothing', async () => {
     const { respcast, page, kept } = application()
-    let closed
+    let closed = Promise.resolve()
     respcast.onPublish('room:*', async () => {
       await turn()
       closed = respcast.close()
