@@ -148,7 +148,14 @@ async function startServer(cwd, command, variables) {
     return performance.now() - sinceMs
   }
   const post = async (path, init = {}) =>
-    (await fetch(origin + path, { method: 'POST', ...init })).text()
+    (
+      await fetch(origin + path, {
+        method: 'POST',
+        headers: { 'content-type': 'application/json' },
+        body: '{}',
+        ...init,
+      })
+    ).text()
   const ready = () => expect.poll(() => post('/api/control'), PATIENCE).toContain('done')
 
   launch()

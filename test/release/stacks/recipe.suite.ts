@@ -137,8 +137,10 @@ export function describeRecipe(stack: Stack) {
     },
   )
 
-  test("passes the framework's type check, which rejects a wrong name or row", async () => {
+  test("passes the framework's type check, which rejects a wrong name", async () => {
     const { app } = context
+    // A page must tell the channels apart.
+    app.edit(app.module, 'defineChannels({', "$& 'org:{org}:chat': { schema: payload<string>() },")
     for (const command of stack.check) await app.run(command)
     app.edit(app.module, "'org:{org}:orders'", "'org:{org}:order'")
     await expect(app.run(stack.check.at(-1))).rejects.toThrow(/declared name/)
