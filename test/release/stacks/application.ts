@@ -11,7 +11,7 @@ import { freePort } from '../../support/network/free-port.ts'
 import { run, SHELL } from '../../support/programs/packaged.ts'
 import type { Stack } from './stacks.ts'
 
-const GUIDE = 'docs/start/full-stack.md'
+export const GUIDE = 'docs/start/full-stack.md'
 const SHARED_SECTIONS = ['Embed Respcast', 'A server-rendered list that stays live']
 
 export const PATIENCE = { timeout: 90_000, interval: 200 }

@@ -1,8 +1,10 @@
 import { expect, onTestFinished, test } from 'vitest'
+import { namedBlock } from '../../support/manual/named-blocks.ts'
 import { freePort } from '../../support/network/free-port.ts'
 import { startPlatform } from '../../support/platform/platform.ts'
 import { VARIABLES } from '../../support/platform/variables.ts'
 import { Node } from '../../support/topologies/node.ts'
+import { GUIDE, PATIENCE } from './application.ts'
 import { describeRecipe } from './recipe.suite.ts'
 import { SVELTEKIT } from './stacks.ts'
 
@@ -64,4 +66,40 @@ test('vite preview serves the feature too', async () => {
   await app.run(SVELTEKIT.build)
   const server = await app.start('vite preview --host 127.0.0.1 --port $PORT', { DATABASE })
   expect(await recipe.expectFeature(server, DATABASE)).toBeDefined()
+})
+
+test("the guide's chat names its senders, checks messages, and survives a reload", async () => {
+  const { app, open } = recipe
+  await app.run('npm install --no-audit --no-fund --ignore-scripts zod')
+  const declaration = namedBlock(GUIDE, 'chat-channels').replace(/}\)\n$/, '')
+  app.edit(
+    app.module,
+    'export const channels = defineChannels({',
+    `import { z } from 'zod'\n${declaration}`,
+  )
+  app.write(
+    'src/routes/chat/+page.svelte',
+    `<script lang="ts">
+      import { channel, publisher, respcast } from 'respcast/svelte'
+      import { toStore } from 'svelte/store'
+      const client = respcast({ url: '/respcast', authorize: '/api/token', user: toStore(() => 'ann') })
+      const name = toStore(() => 'org:acme:chat' as const)
+      ${namedBlock(GUIDE, 'chat-page')}
+    </script>
+    {#each ['', 'hello'] as text}
+      <button disabled={$chat.loading} onclick={() => $sender.publish({ text })}>Send {text.length}</button>
+    {/each}
+    <p>{$sender.error}</p>
+    <ul>{#each $chat.value as line}<li>{line}</li>{/each}</ul>`,
+  )
+  for (const command of [...SVELTEKIT.check, SVELTEKIT.build]) await app.run(command)
+  const server = await app.start(SVELTEKIT.start, { DATABASE: app.reset() })
+  const { page, expectRows } = await open(server, 'ann')
+  await page.goto(`${server.origin}/chat`)
+  await page.getByText('Send 0').click()
+  await expect.poll(() => page.locator('p').textContent(), PATIENCE).toContain('Write something')
+  await page.getByText('Send 5').click()
+  await expectRows('ann: hello')
+  await page.reload()
+  await expectRows('ann: hello')
 })
