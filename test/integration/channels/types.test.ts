@@ -175,6 +175,8 @@ const PAGE = `
   export const generic = <Data, Value>(options: svelte.ReadableStore<svelte.ChannelOptions<Data, Value>>) =>
     svelte.channel<Data, Value>(store, new Uint8Array(), options)
   const shared: svelte.ClientStore = store
+  stateOf(svelte.channel(shared, toStore(() => \`inbox:\${org}\` as const), { snapshot: toStore(() => dated), itemKey: ({ text }) => text, reduce: (rows, { data }) => [...rows, { text: data.text, at: new Date() }] })).value[0]?.at?.getTime()
+  stateOf(svelte.channel(shared, 'inbox:1', { snapshot: toStore(() => dated), reduce: (rows, { data }) => [...rows, data] })).value[0]?.at?.getTime() // no
   ${[
     (use) => `stateOf(svelte.${use[0]}(store, toStore(() => NAME)))`,
     (use) => `stateOf(svelte.${use[0]}(store, toStore(() => org ? NAME : null)))`,

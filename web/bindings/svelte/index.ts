@@ -1,3 +1,4 @@
+import type { Snapshot } from '../../../shared/protocol/snapshot.ts'
 import type { Bytes, ConnectionState, Message, RecordedMessage } from '../../client/types.ts'
 import {
   channelStore,
@@ -41,6 +42,12 @@ type Name = MaybeStore<Bytes | null | undefined>
 /** The store comes first. TypeScript 5 and 6 would otherwise infer the store itself as the name, and fall back to every channel. */
 type NameOrStore<Of extends string> = ReadableStore<NameArgument<Of>> | NameArgument<Of>
 
+/** {@link ChannelOptions} with a snapshot that can change. */
+export interface SvelteChannelOptions<Data, Value> extends ChannelOptions<Data, Value> {
+  /** Supplies `from` and `initial`, as in `toStore(() => data.snapshot)`. */
+  readonly snapshot?: ReadableStore<Snapshot<Value>>
+}
+
 /** TypeScript types the callbacks within `toStore(() => …)` before it has inferred `Value`. An item then has the type of a message's data. */
 interface StoredOptions<Data, Value> extends Omit<ChannelOptions<Data, Value>, 'itemKey'> {
   itemKey?(item: ItemOf<Value> | ([ItemOf<Value>] extends [never] ? Data : never)): unknown
@@ -54,7 +61,7 @@ export function channel<Of extends ChannelName, Value = Message<ChannelData<Of>>
   client: MaybeStore<AnyClient>,
   name: IfDeclared<NameOrStore<Of>, never>,
   options?:
-    | ChannelOptions<NoInfer<ChannelData<Of>>, Value>
+    | SvelteChannelOptions<NoInfer<ChannelData<Of>>, Value>
     | ReadableStore<StoredOptions<NoInfer<ChannelData<Of>>, Value>>,
 ): ReadableStore<ChannelSnapshot<Value>>
 /** With `from` or `latest`, each message has a position. */
@@ -79,13 +86,18 @@ export function channel<Data = unknown, Value = RecordedMessage<Data> | undefine
 export function channel<Data = unknown, Value = Message<Data> | undefined>(
   client: MaybeStore<AnyClient>,
   name: MaybeStore<UndeclaredName | Hint>,
-  options?: ChannelOptions<Data, Value> | ReadableStore<StoredOptions<Data, Value>>,
+  options?: SvelteChannelOptions<Data, Value> | ReadableStore<StoredOptions<Data, Value>>,
 ): ReadableStore<ChannelSnapshot<Value>>
 export function channel(
   client: MaybeStore<AnyClient>,
   name: Name,
-  options: MaybeStore<ChannelOptions<unknown, unknown>> = {},
+  given: MaybeStore<SvelteChannelOptions<unknown, unknown>> = {},
 ): ReadableStore<ChannelSnapshot<unknown>> {
+  const { snapshot } = given as SvelteChannelOptions<unknown, unknown>
+  const options: MaybeStore<ChannelOptions<unknown, unknown>> =
+    typeof snapshot?.subscribe === 'function'
+      ? { subscribe: (run) => snapshot.subscribe((start) => run({ ...given, ...start })) }
+      : given
   return readable(
     client,
     name,

@@ -71,6 +71,26 @@ test('a store of options brings the snapshot after a gap', async () => {
   await expect.poll(() => room().value).toBe('abc')
 })
 
+test('the option snapshot brings one after a gap, and the next page', async () => {
+  const { client, server } = page()
+  const load = (initial: string) => ({ from: server.position, initial })
+  const snapshot = writable(load('a'))
+  const room = read(
+    channel<string, string>(client, 'room', {
+      snapshot,
+      reduce: (all, { data }) => all + data,
+      onGap: () => snapshot.set(load('abc')),
+    }),
+  )
+  expect(room().value).toBe('a')
+  await expect.poll(() => room().status).toBe('live')
+  loseMessages(server, 'b', 'c')
+  await expect.poll(() => room().value).toBe('abc')
+  snapshot.set(load('x'))
+  server.publish('room', 'y')
+  await expect.poll(() => room().value).toBe('xy')
+})
+
 test('a server does not connect', async () => {
   const { options } = sessionBed()
   const room = read(channel(respcast({ ...options, anonymous: true, lazy: false }), 'room'))
