@@ -7,6 +7,8 @@ import { NO_COMPILERS } from '../http/schema-compilers.ts'
 import type { EmbedOptions } from './options.ts'
 import { profileOf } from './profile.ts'
 
+const QUIET = { warn: (): void => {} }
+
 /** Creates a Fastify instance for an application's server, which stays as it is. */
 export function borrow(server: Server, config: Settings, options: EmbedOptions): FastifyInstance {
   const isTrusted = proxyTrustOf(config)
@@ -28,7 +30,7 @@ export function borrow(server: Server, config: Settings, options: EmbedOptions):
   readForwarded(
     app,
     config,
-    profileOf(options).expectsProxy ? undefined : (options.log ?? visibleLogOf(app)),
+    profileOf(options).expectsProxy ? QUIET : (options.log ?? visibleLogOf(app)),
   )
   return app
 }

@@ -20,7 +20,7 @@ export function proxyTrustOf(settings: Settings): ProxyTrust | false {
 export function readForwarded(
   app: FastifyInstance,
   settings: Settings,
-  log: Pick<PlainLog, 'warn'> | undefined,
+  log: Pick<PlainLog, 'warn'>,
 ): void {
   const name = settings.text('client-ip-header').toLowerCase()
   let hasWarned = false
@@ -31,7 +31,7 @@ export function readForwarded(
     if (client) headers['x-forwarded-for'] = client
     if (!hasWarned && headers['x-forwarded-for'] && (request.ips?.length ?? 1) === 1) {
       hasWarned = true
-      log?.warn(
+      log.warn(
         { address: request.ip, directives: ['trusted-proxies', 'trusted-proxy-hops'] },
         'X-Forwarded-For is ignored. If this address is your proxy, add it to trusted-proxies or set trusted-proxy-hops, or all browsers share the limits of one address',
       )
