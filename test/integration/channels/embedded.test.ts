@@ -103,7 +103,7 @@ test.each([true, { count: 0 }])(
 )
 
 test('directives override the declaration', async () => {
-  const directives = { history: 'room:* count 1', 'jwt-issuer': 'mine' }
+  const directives = { history: 'room:* count 1 sender yes', 'jwt-issuer': 'mine' }
   const { respcast, warnings } = await startApplication(channels, { directives })
   for (const text of ['a', 'b']) await respcast.publish('room:1', { text })
   expect([await kept(respcast, 'room:1'), warnings]).toEqual([['{"text":"b"}'], []])
