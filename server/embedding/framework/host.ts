@@ -1,6 +1,7 @@
 import type { Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { PublishHook } from '../../../shared/protocol/hook/publish-hook.ts'
+import type { Warn } from '../../library/channels/decide.ts'
 import type { Family } from '../../library/channels/family.ts'
 import { stoppedError } from '../../api/in-process.ts'
 import { configOf } from '../config.ts'
@@ -11,7 +12,7 @@ import { DEFAULT_PREFIX } from '../run-on.ts'
 import { isDevelopment } from './environment.ts'
 import { takeOver } from './handover.ts'
 import { Instance, type Declaration, type Started } from './instance.ts'
-import { reporterOf, type Report } from './problems.ts'
+import { reporterOf } from './problems.ts'
 import {
   adopt,
   answerUnavailable,
@@ -35,7 +36,7 @@ interface Declared extends Declaration {
   readonly templates: string
   /** With its final slash. */
   readonly prefix: string
-  readonly report: Report
+  readonly report: Warn
 }
 
 /**

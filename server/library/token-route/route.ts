@@ -1,14 +1,10 @@
 import { badArgument } from '../../../shared/operations/error.ts'
 import { handlerOf } from '../http/handler.ts'
-import type { Warn } from '../channels/decide.ts'
 import { checkOptions } from '../checks.ts'
-import { monotonicMs } from '../../../shared/base/clock.ts'
+import { throttled } from '../throttled.ts'
 import type { TokenRouteMethod } from '../token.ts'
 import { answer, type Route } from './answer.ts'
 import { noteArrivals } from '../http/incoming.ts'
-
-/** Pages repeat a request that failed, so each problem is logged at most this often. */
-const REPEAT_MS = 60_000
 
 /** Builds `tokenRoute`. */
 export function tokenRouteMethod({
@@ -47,12 +43,3 @@ export function checkRouteOptions(
 }
 
 const HEADERS = { 'cache-control': 'no-store', 'content-type': 'text/plain; charset=utf-8' }
-
-function throttled(warn: Warn): Warn {
-  const lastMs = new Map<string, number>()
-  return (text, detail) => {
-    if (monotonicMs() - (lastMs.get(text) ?? -Infinity) < REPEAT_MS) return
-    lastMs.set(text, monotonicMs())
-    warn(text, detail)
-  }
-}
