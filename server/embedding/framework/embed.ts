@@ -19,7 +19,7 @@ export interface EmbeddedRespcast<Of extends AnyChannels = AnyChannels>
   extends Omit<WithChannels<RespcastMethods, Of>, keyof EmbeddedMethods>, EmbeddedMethods {}
 
 /**
- * Runs Respcast inside a framework that owns the HTTP server. Browsers connect to `/respcast`. The call starts nothing, and reads
+ * Runs Respcast inside a framework that owns the HTTP server. Browsers connect to `/respcast`. The call starts nothing, and needs
  * no environment variable, so a build can import its module. A later call replaces this one, as after an edit.
  *
  * ```ts

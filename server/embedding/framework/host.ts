@@ -50,9 +50,8 @@ export class Host {
   #previous: Instance | undefined
   /** Resolves when every earlier instance has stopped. */
   #stopped: Promise<unknown> = Promise.resolve()
-  /** With those that are closing. */
-  readonly #servers = new Set<Server>()
-  readonly #releases = new Map<Server, () => void>()
+  /** With those that are closing. Each has the function that releases it. */
+  readonly #servers = new Map<Server, () => void>()
   /** The loops of `consume` that wait for a server. */
   readonly #waiting = new Set<() => void>()
   #calls = 0
@@ -91,7 +90,7 @@ export class Host {
     void this.stop()
     this.#hasClosed = false
     this.#wake()
-    for (const server of this.#servers) if (!this.#wants(server)) this.#release(server)
+    for (const server of this.#servers.keys()) if (!this.#wants(server)) this.#release(server)
     const named = given.server as Server | number | undefined
     if (typeof named === 'object' && isAvailable(named)) this.#adopt(named)
     else this.#startUnlessLazy()
@@ -176,7 +175,7 @@ export class Host {
   }
 
   get #isListening(): boolean {
-    return [...this.#servers].some((server) => server.listening)
+    return [...this.#servers.keys()].some((server) => server.listening)
   }
 
   #wants(server: Server): boolean {
@@ -195,8 +194,7 @@ export class Host {
       },
       onClose: (drained) => this.#onClose(server, hasPages, drained),
     })
-    this.#servers.add(server)
-    this.#releases.set(server, release)
+    this.#servers.set(server, release)
     this.#hasClosed = false
     takeOver(() => {
       this.#isRetired = true
@@ -219,8 +217,7 @@ export class Host {
   }
 
   #release(server: Server): void {
-    this.#releases.get(server)?.()
-    this.#releases.delete(server)
+    this.#servers.get(server)?.()
     this.#servers.delete(server)
   }
 
@@ -240,7 +237,7 @@ export class Host {
   }
 
   async #onClose(server: Server, hasPages: boolean, drained: Promise<void>): Promise<void> {
-    const hasOthers = [...this.#servers].some((other) => other !== server && other.listening)
+    const hasOthers = [...this.#servers.keys()].some((other) => other !== server && other.listening)
     const stays = hasOthers || this.#declared.options.testing
     const instance = this.#instance
     if (instance && !stays) void this.#reported(instance.stop(drained))

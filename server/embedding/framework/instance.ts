@@ -1,4 +1,3 @@
-import type { Server } from 'node:http'
 import type { PublishHook } from '../../../shared/protocol/hook/publish-hook.ts'
 import { formatPosition } from '../../../shared/protocol/position.ts'
 import type { Stop } from '../close.ts'
@@ -33,7 +32,11 @@ export class Instance {
   readonly #declaration: Declaration
 
   /** @param previous Resolves when the instance before this one has released the folder. */
-  constructor(declaration: Declaration, servers: ReadonlySet<Server>, previous: Promise<unknown>) {
+  constructor(
+    declaration: Declaration,
+    servers: ServerGroup['members'],
+    previous: Promise<unknown>,
+  ) {
     this.#declaration = declaration
     this.group = new ServerGroup(servers)
     this.started = this.#start(previous)
@@ -66,7 +69,7 @@ export class Instance {
     this.running?.methods.onPublish(pattern, (message) => hooks.get(pattern)?.(message))
   }
 
-  /** Closes the pages, which keeps no server from closing, and admits new ones. */
+  /** Closes the pages, whose sockets would keep a closing server open, and admits new ones. */
   async disconnectPages(): Promise<void> {
     await this.running?.gateway.shutdown.disconnectPages()
   }

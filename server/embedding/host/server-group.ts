@@ -8,9 +8,10 @@ import { publicAddressOf } from './listener.ts'
  * Respcast has taken a request.
  */
 export class ServerGroup extends Server {
-  readonly members: ReadonlySet<Server>
+  /** The owner's own table, by server. */
+  readonly members: ReadonlyMap<Server, unknown>
 
-  constructor(members: ReadonlySet<Server>) {
+  constructor(members: ReadonlyMap<Server, unknown>) {
     super()
     this.members = members
     Object.defineProperty(this, 'listening', { get: () => members.size > 0 })
@@ -18,13 +19,13 @@ export class ServerGroup extends Server {
 
   /** That of a member on a public interface, if there is one: it decides which configurations are safe. */
   override address(): AddressInfo | string | null {
-    const all = [...this.members]
+    const all = [...this.members.keys()]
     return (all.find((each) => publicAddressOf(each)) ?? all[0])?.address() ?? null
   }
 
   override closeIdleConnections(): void {
     // HTTP/2 servers lack the method.
-    for (const member of this.members) if (!member.listening) member.closeIdleConnections?.()
+    for (const member of this.members.keys()) if (!member.listening) member.closeIdleConnections?.()
   }
 
   override emit(event: string, ...args: unknown[]): boolean {

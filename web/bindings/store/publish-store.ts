@@ -38,7 +38,7 @@ export interface EventSender<Events> {
 }
 
 /** The same for a channel without types. */
-export type AnyEventSender = EventSender<Record<string, unknown>>
+type AnyEventSender = EventSender<Record<string, unknown>>
 
 /** @param name Undefined or null: not known yet, so a publish fails. */
 export function publishStore<Data>(
