@@ -1,3 +1,4 @@
+import { text } from 'node:stream/consumers'
 import { describe, expect, test } from 'vitest'
 import { describeInChromium } from '../chromium.ts'
 import { gate, pageWith, startSite } from './site.ts'
@@ -92,6 +93,61 @@ describeInChromium('<respcast-channel> with htmx', (browser) => {
       )
       await site.add('during a deploy')
       await site.assertRows()
+    })
+
+    test.each([403, 404, 500])('logs a reload that gets %i, and stays live', async (status) => {
+      const site = await start()
+      await site.assertRows()
+      site.answer = () => ({ status, body: '<li>Error</li>' })
+      await site.publish('')
+      await expect.poll(() => site.printed.join('\n')).toContain(`/rows answered ${status}`)
+      await site.assertRows()
+      await site.assertStatus('live')
+    })
+
+    test.each([
+      ['a login page', { status: 302, headers: { location: '/login?next=/rows' } }],
+      ['401', { status: 401 }],
+      ['403', { status: 403 }],
+    ])('shows the end of a session whose reload gets %s, and returns', async (_name, answer) => {
+      const site = await start()
+      site.routes['/login'] = () => '<ul><li>Log in</li></ul>'
+      await site.assertRows()
+      Object.assign(site, { user: null, answer: () => answer })
+      await site.publish('')
+      await site.assertStatus('denied')
+      await site.assertRows()
+      Object.assign(site, { user: 'ann', answer: (html) => html })
+      site.rows.push('later')
+      const focus = () => site.page.evaluate("dispatchEvent(new Event('focus'))")
+      await expect.poll(() => focus().then(() => site.page.textContent('ul'))).toContain('later')
+    })
+
+    test.each([
+      ['/rows/', 1],
+      ['/moved', 2],
+    ])('follows a redirect to %s while the user is signed in', async (location, tokens) => {
+      const site = await start()
+      await site.assertRows()
+      site.routes[location] = () => fragment(site.rows)
+      site.answer = () => ({ status: 302, headers: { location } })
+      for (const row of ['first', 'second']) {
+        await site.add(row)
+        await site.assertRows()
+      }
+      expect(site.count('/token')).toBe(tokens)
+    })
+
+    test("sends no parameter for the element's name, also from a container around it", async () => {
+      const site = await start(`<fieldset hx-post="/add" hx-trigger="click" hx-swap="none">
+        ${element([])}<input name="title" value="undefined"></fieldset>`)
+      const bodies = []
+      site.routes['/add'] = async (request) => void bodies.push(await text(request))
+      await site.assertRows()
+      await site.page.click('input')
+      await expect.poll(() => bodies.length).toBe(1)
+      expect(bodies[0]).toMatch(library === 'htmx-4' ? /^title=undefined$/ : /^$/)
+      expect(site.requests.filter(({ query }) => query)).toEqual([])
     })
 
     test('shows the last message of a burst that throttle cuts short', async () => {

@@ -22,7 +22,7 @@ export const pageWith = (body, { libraries = [] as string[], meta = META } = {})
 
 /**
  * An application with an embedded server, under a policy without inline scripts or `eval`.
- * `routes` maps a path to a function that returns HTML, or `{ status, type, body }`.
+ * `routes` maps a path to a function that returns HTML, or `{ status, type, body, headers }`.
  */
 export async function startSite(browser, routes, { policy = '' } = {}) {
   const site = { user: 'ann', closed: new Set(), rows: [], requests: [], printed: [], routes }
@@ -37,15 +37,15 @@ export async function startSite(browser, routes, { policy = '' } = {}) {
     { user: () => site.user },
   )
   async function serve(request, response) {
-    // htmx 4 sends the element's name as a parameter.
-    const [url] = request.url.split('?')
-    site.requests.push({ url, headers: request.headers })
+    const [url, query] = request.url.split('?')
+    site.requests.push({ url, query, headers: request.headers })
     if (url === '/token') return void route(request, response)
     const answer = SCRIPTS[url]
       ? { type: 'text/javascript', body: readFileSync(join(ROOT, SCRIPTS[url])) }
       : ((await routes[url]?.(request)) ?? '')
-    const { status = 200, type = 'text/html', body = '' } = Object(answer)
+    const { status = 200, type = 'text/html', body = '', headers } = Object(answer)
     response.writeHead(status, {
+      ...headers,
       'content-type': type,
       'content-security-policy': `default-src 'self'; style-src 'unsafe-inline'; ${policy}`,
     })
@@ -59,6 +59,7 @@ export async function startSite(browser, routes, { policy = '' } = {}) {
   page.on('pageerror', (error) => site.printed.push(error.message))
   return Object.assign(site, {
     respcast,
+    server,
     page,
     /** Connects a client of another user. */
     connectAs: (user) =>

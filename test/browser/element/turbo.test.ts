@@ -60,10 +60,33 @@ describeInChromium('<respcast-channel> with Turbo', (browser) => {
   ])('repeats a reload that gets %j', async (failure, cause) => {
     const site = await start({ answer: () => failure })
     await expect.poll(() => site.printed.join('\n')).toContain(cause)
+    await site.assertStatus('live')
     site.rows.push('unpublished')
     site.answer = (each) => each
     await site.assertRows()
   })
+
+  test("reloads with Turbo's Accept header, and with one that tells it from a visit", async () => {
+    const site = await start()
+    await expect
+      .poll(() => site.requests.find(({ url }) => url === '/rows')?.headers)
+      .toMatchObject({
+        accept: 'text/vnd.turbo-stream.html, text/html, application/xhtml+xml',
+        'respcast-reload': 'true',
+      })
+  })
+
+  test.each([{ status: 401 }, { status: 302, headers: { location: '/other' } }])(
+    'shows the end of a session whose reload gets $status',
+    async (failure) => {
+      const slow = gate()
+      const site = await start({ answer: () => slow.pass(failure) })
+      await slow.reached
+      site.user = null
+      slow.open()
+      await site.assertStatus('denied')
+    },
+  )
 
   test('gives Turbo nothing without the attribute', async () => {
     const site = await start({ attribute: '' })

@@ -1,19 +1,19 @@
 import { eventIn } from '../../client/subscription/named.ts'
 import type { Message } from '../../client/types.ts'
 import { SubscriptionStore } from '../store/subscription-store.ts'
+import { beginInsertion, handOver, requestedAt, takeOver, tick } from './freshness.ts'
+import type { Freshness } from './freshness.ts'
 import { watchHtmxReloads } from './htmx-reloads.ts'
 import { htmxSettled } from './htmx.ts'
-import { pageConnection, type PageConnection } from './page-connection.ts'
-import { connectToTurbo, fetchStream, warnOfSender } from './turbo.ts'
+import { checkSession, pageConnection, type PageConnection } from './page-connection.ts'
+import { connectToTurbo, fetchStream, isPreview, onTurboVisit } from './turbo.ts'
+import { renderStream, warnOfSender } from './turbo.ts'
 
 /** By then, the page's other scripts have run. A module cannot tell whether `DOMContentLoaded` has passed. */
 const scriptsRan = new Promise((resolve) => {
   if (document.readyState === 'complete') resolve(undefined)
   for (const type of ['DOMContentLoaded', 'load']) addEventListener(type, resolve)
 })
-
-/** The elements that left the document in this task and were up to date, each as its name and the page's URL. */
-const replaced = new Set<string>()
 
 /** Pages' messages within this time share a reload, so that a flood cannot push this page over its command rate. */
 const RELOAD_DELAY_MS = 250
@@ -25,9 +25,11 @@ export class ChannelElement extends HTMLElement {
   /** The values of the attributes that it sets itself. */
   #shown: { status: string; error?: string | undefined } = { status: 'pending' }
   #running: AbortController | undefined
+  #store: SubscriptionStore<string> | undefined
   readonly #dispatched = new WeakSet<Event>()
-  /** The page's URL at the last reload, unless a message has come since. */
-  #reloadedAt: string | undefined
+  #freshness: Freshness = { changedAt: 0, reloadedAt: undefined }
+  /** It is part of a cached page, which a response that is already on its way will replace. */
+  #isPreview = false
   #isReloading = (): boolean => false
 
   /** The page's client, for presence and `socketId`. */
@@ -42,10 +44,9 @@ export class ChannelElement extends HTMLElement {
   disconnectedCallback(): void {
     this.#running?.abort()
     this.#running = undefined
-    if (this.#reloadedAt === undefined || this.#shown.status !== 'live') return
-    const key = this.#keyAt(this.#reloadedAt)
-    replaced.add(key)
-    setTimeout(() => replaced.delete(key))
+    if (this.#shown.status !== 'live' || this.#isPreview) return
+    if (this.#store?.isReloadDue) this.#changed()
+    handOver(this.getAttribute('name') ?? '', this.#freshness)
   }
 
   attributeChangedCallback(name: string, before: string | null, value: string | null): void {
@@ -58,24 +59,27 @@ export class ChannelElement extends HTMLElement {
   #restart(): void {
     this.#running?.abort()
     this.#running = new AbortController()
-    this.#reloadedAt = undefined
+    this.#isPreview = isPreview()
     this.#show({ status: 'pending' })
     const { signal } = this.#running
+    const htmlAt = this.#isPreview ? 0 : requestedAt()
     scriptsRan
-      .then(() => signal.aborted || this.#subscribe(signal))
+      .then(() => signal.aborted || this.#subscribe(htmlAt, signal))
       .catch((error: unknown) => {
         this.#show({ status: 'denied' })
         reportError(error)
       })
   }
 
-  #subscribe(signal: AbortSignal): void {
+  #subscribe(htmlAt: number, signal: AbortSignal): void {
     const name = this.getAttribute('name')
     if (!name) throw new TypeError('<respcast-channel> needs a name')
     const { client, prefix } = pageConnection()
     if (this.hasAttribute('turbo')) signal.addEventListener('abort', connectToTurbo(this))
-    // A reload that replaces the element itself would otherwise cause the next one.
-    let isLoaded = replaced.has(this.#keyAt(location.href))
+    const inherited = takeOver(name, htmlAt)
+    const freshness = (this.#freshness = inherited ?? { changedAt: tick(), reloadedAt: undefined })
+    /** The next call of `onStale` is that of a subscription without a gap. */
+    let isContinued = inherited !== undefined
     let timer: ReturnType<typeof setTimeout> | undefined
     const reloadSoon = (): void => {
       timer ??= setTimeout(() => {
@@ -89,25 +93,30 @@ export class ChannelElement extends HTMLElement {
       on: {},
       onMessage: (message) => this.#receive(message, reloadSoon),
       onStale: async () => {
-        const isNeeded = !isLoaded
-        isLoaded = false
+        if (!isContinued) this.#changed()
+        isContinued = false
+        if (freshness.reloadedAt !== undefined) return htmxSettled(this)
         await htmxSettled(this)
-        if (isNeeded) await this.#reload(signal)
+        await this.#reload(signal)
       },
     })
+    this.#store = store
     const show = (): void => {
       const { status, error } = store.snapshot()
       this.#show({ status: error !== undefined || status === 'ended' ? 'denied' : status, error })
       // An element that was not live at once may have missed a message.
-      isLoaded &&= status === 'live'
+      isContinued &&= status === 'live'
     }
     signal.addEventListener('abort', store.subscribe(show))
     show()
+    // Morphing keeps the element, and can put older content into it.
+    onTurboVisit('morphed', () => requestedAt() < freshness.changedAt && store.reload(), signal)
     this.#isReloading = watchHtmxReloads({
       element: this,
       isOwn: (event) => event !== undefined && this.#dispatched.has(event),
-      outdated: () => (this.#reloadedAt = undefined),
-      again: () => this.#dispatch('stale'),
+      outdated: () => (freshness.reloadedAt = undefined),
+      // It is stale anyway when it returns from a denial.
+      again: () => this.#shown.status === 'denied' || this.#dispatch('stale'),
       signal,
     })
   }
@@ -115,33 +124,39 @@ export class ChannelElement extends HTMLElement {
   async #reload(signal: AbortSignal): Promise<void> {
     const { href } = location
     const url = this.getAttribute('turbo')
-    this.#reloadedAt = undefined
-    const stream = url ? await fetchStream(url) : undefined
+    const startAt = tick()
+    const stream = url ? await fetchStream(url, checkSession) : undefined
     if (signal.aborted) return
     // htmx would queue this reload, and drop it if the running one replaces the element.
-    if (!this.#isReloading()) this.#reloadedAt = href
-    if (stream !== undefined) this.#stream(stream)
+    if (!this.#isReloading()) this.#freshness.reloadedAt = href
+    if (stream !== undefined) this.#stream(stream, startAt)
     this.#dispatch('stale')
   }
 
   #receive(message: Message<string>, reloadSoon: () => void): void {
     const data = parsed(message.data)
     const named = eventIn({ ...message, data })
-    this.#reloadedAt = undefined
+    this.#changed()
     if (typeof data === 'string' && this.hasAttribute('turbo')) {
       // Turbo runs the scripts in a stream, and a message with a sender may come from any page.
       if (message.sender) {
         warnOfSender(message.channel, message.sender)
         reloadSoon()
-      } else this.#stream(data)
+      } else this.#stream(data, 0)
     }
     this.#dispatch('message', data)
     // The prefix keeps a publisher from choosing the type of a DOM event.
     if (named) this.#dispatch(`event:${named.event}`, named.data)
   }
 
-  #stream(html: string): void {
-    this.dispatchEvent(new MessageEvent('message', { data: html }))
+  #changed(): void {
+    this.#freshness.changedAt = tick()
+    this.#freshness.reloadedAt = undefined
+  }
+
+  /** @param htmlAt 0 for a message, which may have been rendered at any time. */
+  #stream(html: string, htmlAt: number): void {
+    renderStream(this, html, () => beginInsertion(htmlAt))
   }
 
   #dispatch(type: string, detail?: unknown): void {
@@ -157,10 +172,6 @@ export class ChannelElement extends HTMLElement {
       if (value === undefined) this.removeAttribute(name)
       else if (value !== this.getAttribute(name)) this.setAttribute(name, value)
     }
-  }
-
-  #keyAt(url: string): string {
-    return `${this.getAttribute('name')} ${url}`
   }
 }
 

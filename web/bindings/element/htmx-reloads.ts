@@ -1,5 +1,6 @@
 import { repeatDelayMs } from '../../client/subscription/loads.ts'
 import { onHtmxRequest, throttleMsOf } from './htmx.ts'
+import { checkSession } from './page-connection.ts'
 
 interface ReloadParts {
   readonly element: Element
@@ -12,12 +13,17 @@ interface ReloadParts {
   readonly signal: AbortSignal
 }
 
+/** The paths to which reloads were redirected although the user was signed in. */
+const regularRedirects = new Set<string>()
+
 /**
  * Watches the htmx requests that an element's events trigger, and asks for another one when the page could stay behind:
  *
  * - A reload has failed, as during a deploy of the application.
  * - `throttle` has dropped the last message, as htmx 2 does.
  * - A reload has overlapped a write that returned HTML. The older response may have come last, and with `toOthers()` no message follows.
+ *
+ * A reload that is rejected or redirected may mean that the session has ended. The token route decides that, so no login page is shown.
  *
  * @returns A function that reports whether a reload is in flight.
  */
@@ -27,6 +33,7 @@ export function watchHtmxReloads(parts: ReloadParts): () => boolean {
   /** The writes in flight, each with whether a reload has overlapped it. */
   const writes = new Map<unknown, boolean>()
   let repeats = 0
+  let wasRejected = false
   let timer: ReturnType<typeof setTimeout> | undefined
   const againIn = (delayMs: number): void => {
     clearTimeout(timer)
@@ -46,8 +53,9 @@ export function watchHtmxReloads(parts: ReloadParts): () => boolean {
 
   onHtmxRequest(
     'start',
-    ({ id, trigger, isWrite }) => {
-      if (isOwn(trigger)) {
+    ({ id, source, trigger, isWrite }) => {
+      // The event of an inner element counts too, because that one may be gone by the end.
+      if (isOwn(trigger) || (source === element && trigger?.type.startsWith('respcast:'))) {
         clearTimeout(timer)
         reloads.add(id)
         for (const write of writes.keys()) writes.set(write, true)
@@ -65,8 +73,23 @@ export function watchHtmxReloads(parts: ReloadParts): () => boolean {
   )
 
   onHtmxRequest(
+    'swap',
+    ({ id, target, redirectedTo }, event) => {
+      if (!redirectedTo || regularRedirects.has(redirectedTo)) return
+      if (!reloads.has(id) || !element.contains(target ?? null)) return
+      event.preventDefault()
+      outdated()
+      void checkSession().then((isSignedIn) => {
+        if (isSignedIn) regularRedirects.add(redirectedTo)
+        if (!signal.aborted) againIn(isSignedIn ? 0 : repeatDelayMs(repeats++, Math.random))
+      })
+    },
+    signal,
+  )
+
+  onHtmxRequest(
     'end',
-    ({ id, status }) => {
+    ({ id, source, url, status }) => {
       const isOverlapped = writes.get(id)
       writes.delete(id)
       if (isOverlapped && status !== 204) {
@@ -74,6 +97,11 @@ export function watchHtmxReloads(parts: ReloadParts): () => boolean {
         again()
       }
       if (!reloads.delete(id)) return
+      if (status >= 400 && source === element)
+        console.error(`Respcast: the reload ${url} answered ${status}, so its content is outdated.`)
+      const isRejected = [401, 403].includes(status)
+      if (isRejected && !wasRejected) void checkSession()
+      wasRejected = isRejected
       if (!isTemporary(status)) return void (repeats = 0)
       outdated()
       againIn(repeatDelayMs(repeats++, Math.random))

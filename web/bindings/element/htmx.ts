@@ -8,22 +8,42 @@ type Headers = Record<string, string>
 interface Detail {
   readonly headers?: Headers
   readonly xhr?: XMLHttpRequest
-  readonly requestConfig?: { readonly triggeringEvent?: Event; readonly verb: string }
+  readonly target?: Element
+  readonly requestConfig?: {
+    readonly elt: Element
+    readonly triggeringEvent?: Event
+    readonly verb: string
+    readonly path: string
+  }
   readonly ctx?: {
+    readonly sourceElement: Element
     readonly sourceEvent?: Event
-    readonly request: { readonly headers: Headers; readonly method: string }
-    readonly response?: { readonly status: number }
+    readonly target?: Element
+    /** Absent if the page has called `htmx.swap` itself. */
+    readonly request?: {
+      readonly headers: Headers
+      readonly method: string
+      readonly action: string
+      readonly body?: unknown
+    }
+    readonly response?: { readonly status: number; readonly raw?: Response }
   }
 }
 
 /** A request of htmx. */
 export interface HtmxRequest {
   /** The same object at its start and at its end. */
-  readonly id: unknown
+  readonly id: object
+  /** The element with the `hx-` attributes. */
+  readonly source: Element | undefined
+  readonly target: Element | undefined
   readonly trigger: Event | undefined
+  readonly url: string
   readonly isWrite: boolean
   /** 0 without a response. */
   readonly status: number
+  /** The path of the response, if a redirect has done more than add a slash. */
+  readonly redirectedTo: string | undefined
 }
 
 const EVENTS = {
@@ -31,6 +51,8 @@ const EVENTS = {
   start: ['htmx:beforeRequest', 'htmx:before:request'],
   /** Only htmx 4 swaps an error page in. Canceling this event prevents that. */
   response: ['htmx:after:request'],
+  /** Canceling it prevents the swap. */
+  swap: ['htmx:beforeSwap', 'htmx:before:swap'],
   end: ['htmx:afterRequest', 'htmx:finally:request'],
 }
 
@@ -51,25 +73,48 @@ function listen(
 
 /** Passes the headers of each request before it is sent. */
 export function onHtmxHeaders(listener: (headers: Headers) => void): void {
-  listen('config', ({ detail }) => listener(detail.ctx?.request.headers ?? detail.headers ?? {}))
+  listen('config', ({ detail }) => listener(detail.ctx?.request?.headers ?? detail.headers ?? {}))
+}
+
+/** htmx 4 takes each custom element with a `name` for a form control, and would send it with the value `undefined`. */
+export function omitFromHtmxParameters(tag: string): void {
+  listen('config', ({ detail }) => {
+    const body = detail.ctx?.request?.body
+    if (!(body instanceof FormData)) return
+    for (const [name, value] of [...body]) {
+      if (value === 'undefined' && document.querySelector(`${tag}[name="${CSS.escape(name)}"]`))
+        body.delete(name)
+    }
+  })
 }
 
 /** Reports a phase of each request. */
 export function onHtmxRequest(
-  phase: 'start' | 'response' | 'end',
-  listener: (request: HtmxRequest, event: Event) => void,
-  signal: AbortSignal,
+  phase: Exclude<keyof typeof EVENTS, 'config'>,
+  listener: (request: HtmxRequest, event: Event) => unknown,
+  signal?: AbortSignal,
 ): void {
   listen(phase, (event) => listener(requestOf(event.detail), event), signal)
 }
 
-function requestOf({ ctx, requestConfig, xhr }: Detail): HtmxRequest {
+function requestOf(detail: Detail): HtmxRequest {
+  const { ctx, requestConfig, xhr } = detail
+  const url = ctx?.request?.action ?? requestConfig?.path ?? ''
+  const answered = ctx?.response?.raw?.url ?? xhr?.responseURL
   return {
-    id: ctx ?? xhr,
+    id: ctx ?? xhr ?? detail,
+    source: ctx?.sourceElement ?? requestConfig?.elt,
+    target: ctx?.target ?? detail.target,
     trigger: ctx?.sourceEvent ?? requestConfig?.triggeringEvent,
-    isWrite: (ctx?.request.method ?? requestConfig?.verb)?.toLowerCase() !== 'get',
+    url,
+    isWrite: (ctx?.request?.method ?? requestConfig?.verb)?.toLowerCase() !== 'get',
     status: ctx?.response?.status ?? xhr?.status ?? 0,
+    redirectedTo: answered && pathOf(answered) !== pathOf(url) ? pathOf(answered) : undefined,
   }
+}
+
+function pathOf(url: string): string {
+  return new URL(url, document.baseURI).pathname.replace(/\/?$/, '/')
 }
 
 /** The interval of `throttle` in an element's triggers, or 0. */

@@ -45,6 +45,17 @@ export function pageConnection(): PageConnection {
   return { client: session.client, prefix }
 }
 
+/** Asks the token route whether the user is still signed in. If not, all elements become `denied`. */
+export async function checkSession(): Promise<boolean> {
+  try {
+    await session?.client.refreshToken()
+    return true
+  } catch {
+    // The session has printed the cause.
+    return false
+  }
+}
+
 function cookie(name: string): string | undefined {
   const pair = document.cookie.split('; ').find((each) => each.startsWith(`${name}=`))
   return pair && decodeURIComponent(pair.slice(name.length + 1))

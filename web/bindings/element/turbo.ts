@@ -2,6 +2,15 @@
 
 const STREAM_TYPE = 'text/vnd.turbo-stream.html'
 
+const VISIT_EVENTS = {
+  /** A form's redirect is fetched before its visit starts. */
+  start: ['turbo:submit-start', 'turbo:visit'],
+  render: ['turbo:before-render'],
+  morphed: ['turbo:morph'],
+  rendered: ['turbo:render'],
+  end: ['turbo:load'],
+}
+
 interface Turbo {
   connectStreamSource(source: EventTarget): void
   disconnectStreamSource(source: EventTarget): void
@@ -13,6 +22,42 @@ export function connectToTurbo(source: EventTarget): () => void {
   if (!Turbo) throw new TypeError('<respcast-channel turbo> needs Turbo on the page')
   Turbo.connectStreamSource(source)
   return () => Turbo.disconnectStreamSource(source)
+}
+
+/** Has Turbo render the streams of a source. @param begin Called before each is rendered. It returns the function to call afterwards. */
+export function renderStream(source: EventTarget, html: string, begin: () => () => void): void {
+  // Turbo announces each stream at once, and renders it in the next frame.
+  const wrap = (event: Event): void => {
+    const { detail } = event as CustomEvent<{ render?: (stream: unknown) => unknown } | null>
+    const render = detail?.render
+    if (!render) return
+    detail.render = (stream) => {
+      const end = begin()
+      try {
+        return render(stream)
+      } finally {
+        end()
+      }
+    }
+  }
+  addEventListener('turbo:before-stream-render', wrap)
+  source.dispatchEvent(new MessageEvent('message', { data: html }))
+  removeEventListener('turbo:before-stream-render', wrap)
+}
+
+/** Reports a phase of each visit of Turbo Drive. */
+export function onTurboVisit(
+  phase: keyof typeof VISIT_EVENTS,
+  listener: () => unknown,
+  signal?: AbortSignal,
+): void {
+  for (const type of VISIT_EVENTS[phase])
+    document.addEventListener(type, listener, { ...(signal && { signal }) })
+}
+
+/** Reports whether Turbo Drive shows a cached page while it fetches the current one. */
+export function isPreview(): boolean {
+  return document.documentElement.hasAttribute('data-turbo-preview')
 }
 
 const warned = new Set<string>()
@@ -27,11 +72,23 @@ export function warnOfSender(channel: string, sender: string): void {
   )
 }
 
-/** Fetches the stream that brings a page up to date. @throws If the response is no stream, such as a login page. */
-export async function fetchStream(url: string): Promise<string> {
-  const response = await fetch(url, { headers: { accept: STREAM_TYPE }, cache: 'no-store' })
+/**
+ * Fetches the stream that brings a page up to date.
+ *
+ * @param rejected Called if the response may mean that the session has ended.
+ * @throws If the response is no stream, such as a login page.
+ */
+export async function fetchStream(url: string, rejected: () => unknown): Promise<string> {
+  const headers = {
+    // As Turbo sends it. Rails looks for a stream's partials only in the formats that are listed here.
+    accept: `${STREAM_TYPE}, text/html, application/xhtml+xml`,
+    // Another origin would have to allow the header.
+    ...(new URL(url, document.baseURI).origin === origin && { 'respcast-reload': 'true' }),
+  }
+  const response = await fetch(url, { headers, cache: 'no-store' })
   const type = response.headers.get('content-type')
   if (response.ok && type?.startsWith(STREAM_TYPE)) return response.text()
+  if (response.redirected || [401, 403].includes(response.status)) rejected()
   throw new Error(`GET ${url} answered ${response.status} with ${type}, expected ${STREAM_TYPE}`)
 }
 

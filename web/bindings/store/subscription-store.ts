@@ -68,6 +68,11 @@ export class SubscriptionStore<Data = unknown> extends LingeringStore<Subscripti
     this.options = options
   }
 
+  /** A call of `onStale` waits for its time. */
+  get isReloadDue(): boolean {
+    return this.#subscription?.isReloadDue === true
+  }
+
   /** Asks for a call of `onStale`, as a gap does. */
   reload(): void {
     this.#subscription?.reload()

@@ -161,6 +161,11 @@ export class Subscriber extends Handle implements Untyped {
     return this.#buffer.first !== undefined || this.#sequence.length > 0
   }
 
+  /** A {@link reload} waits for its time. */
+  get isReloadDue(): boolean {
+    return this.#parts.outages.isDue(this)
+  }
+
   get dropped(): number {
     return this.#dropped
   }
