@@ -138,7 +138,7 @@ describeInChromium('<respcast-channel> with htmx', (browser) => {
       expect(site.count('/token')).toBe(tokens)
     })
 
-    test("sends no parameter for the element's name, also from a container around it", async () => {
+    test('marks only its reloads, and sends its name in no request', async () => {
       const site = await start(`<fieldset hx-post="/add" hx-trigger="click" hx-swap="none">
         ${element([])}<input name="title" value="undefined"></fieldset>`)
       const bodies = []
@@ -148,6 +148,8 @@ describeInChromium('<respcast-channel> with htmx', (browser) => {
       await expect.poll(() => bodies.length).toBe(1)
       expect(bodies[0]).toMatch(library === 'htmx-4' ? /^title=undefined$/ : /^$/)
       expect(site.requests.filter(({ query }) => query)).toEqual([])
+      const marked = site.requests.filter(({ headers }) => headers['respcast-reload'])
+      expect(marked.map(({ url }) => url)).toEqual(['/rows'])
     })
 
     test('shows the last message of a burst that throttle cuts short', async () => {

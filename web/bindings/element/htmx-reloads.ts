@@ -1,6 +1,7 @@
 import { repeatDelayMs } from '../../client/subscription/loads.ts'
-import { onHtmxRequest, throttleMsOf } from './htmx.ts'
+import { onHtmxHeaders, onHtmxRequest, throttleMsOf } from './htmx.ts'
 import { checkSession } from './page-connection.ts'
+import { reloadHeader } from './reload-header.ts'
 
 interface ReloadParts {
   readonly element: Element
@@ -55,7 +56,7 @@ export function watchHtmxReloads(parts: ReloadParts): () => boolean {
     'start',
     ({ id, source, trigger, isWrite }) => {
       // The event of an inner element counts too, because that one may be gone by the end.
-      if (isOwn(trigger) || (source === element && trigger?.type.startsWith('respcast:'))) {
+      if (isOwn(trigger) || (source === element && isOfElement(trigger))) {
         clearTimeout(timer)
         reloads.add(id)
         for (const write of writes.keys()) writes.set(write, true)
@@ -109,6 +110,17 @@ export function watchHtmxReloads(parts: ReloadParts): () => boolean {
     signal,
   )
   return () => reloads.size > 0
+}
+
+/** Adds the {@link reloadHeader} to the requests that any element's events trigger. */
+export function markHtmxReloads(): void {
+  onHtmxHeaders((headers, { trigger, url }) => {
+    if (isOfElement(trigger)) Object.assign(headers, reloadHeader(url))
+  })
+}
+
+function isOfElement(event: Event | undefined): boolean {
+  return event instanceof Event && event.type.startsWith('respcast:')
 }
 
 function isTemporary(status: number): boolean {

@@ -4,17 +4,20 @@ import { sleep } from '../../../shared/base/clock.ts'
 
 type Headers = Record<string, string>
 
+/** A request of htmx 2. It is the whole `detail` before the request starts. */
+interface RequestConfig {
+  readonly elt: Element
+  readonly triggeringEvent?: Event
+  readonly verb: string
+  readonly path: string
+}
+
 /** The parts of an event's `detail` that are used here. htmx 4 has only `ctx`. */
-interface Detail {
+interface Detail extends Partial<RequestConfig> {
   readonly headers?: Headers
   readonly xhr?: XMLHttpRequest
   readonly target?: Element
-  readonly requestConfig?: {
-    readonly elt: Element
-    readonly triggeringEvent?: Event
-    readonly verb: string
-    readonly path: string
-  }
+  readonly requestConfig?: RequestConfig
   readonly ctx?: {
     readonly sourceElement: Element
     readonly sourceEvent?: Event
@@ -72,8 +75,10 @@ function listen(
 }
 
 /** Passes the headers of each request before it is sent. */
-export function onHtmxHeaders(listener: (headers: Headers) => void): void {
-  listen('config', ({ detail }) => listener(detail.ctx?.request?.headers ?? detail.headers ?? {}))
+export function onHtmxHeaders(listener: (headers: Headers, request: HtmxRequest) => void): void {
+  listen('config', ({ detail }) =>
+    listener(detail.ctx?.request?.headers ?? detail.headers ?? {}, requestOf(detail)),
+  )
 }
 
 /** htmx 4 takes each custom element with a `name` for a form control, and would send it with the value `undefined`. */
@@ -98,16 +103,16 @@ export function onHtmxRequest(
 }
 
 function requestOf(detail: Detail): HtmxRequest {
-  const { ctx, requestConfig, xhr } = detail
-  const url = ctx?.request?.action ?? requestConfig?.path ?? ''
+  const { ctx, requestConfig = detail, xhr } = detail
+  const url = ctx?.request?.action ?? requestConfig.path ?? ''
   const answered = ctx?.response?.raw?.url ?? xhr?.responseURL
   return {
     id: ctx ?? xhr ?? detail,
-    source: ctx?.sourceElement ?? requestConfig?.elt,
+    source: ctx?.sourceElement ?? requestConfig.elt,
     target: ctx?.target ?? detail.target,
-    trigger: ctx?.sourceEvent ?? requestConfig?.triggeringEvent,
+    trigger: ctx?.sourceEvent ?? requestConfig.triggeringEvent,
     url,
-    isWrite: (ctx?.request?.method ?? requestConfig?.verb)?.toLowerCase() !== 'get',
+    isWrite: (ctx?.request?.method ?? requestConfig.verb)?.toLowerCase() !== 'get',
     status: ctx?.response?.status ?? xhr?.status ?? 0,
     redirectedTo: answered && pathOf(answered) !== pathOf(url) ? pathOf(answered) : undefined,
   }

@@ -1,5 +1,7 @@
 // Adapts to Turbo 7 and 8.
 
+import { reloadHeader } from './reload-header.ts'
+
 const STREAM_TYPE = 'text/vnd.turbo-stream.html'
 
 const VISIT_EVENTS = {
@@ -82,8 +84,7 @@ export async function fetchStream(url: string, rejected: () => unknown): Promise
   const headers = {
     // As Turbo sends it. Rails looks for a stream's partials only in the formats that are listed here.
     accept: `${STREAM_TYPE}, text/html, application/xhtml+xml`,
-    // Another origin would have to allow the header.
-    ...(new URL(url, document.baseURI).origin === origin && { 'respcast-reload': 'true' }),
+    ...reloadHeader(url),
   }
   const response = await fetch(url, { headers, cache: 'no-store' })
   const type = response.headers.get('content-type')
