@@ -426,14 +426,14 @@ export class Login {
   #judgement(client: Client, token: string, result: Authentication): Judgement {
     if ('refused' in result) {
       this.#logRefused(client, result.refused)
-      const { code, reply, exceededLimit, malformedClaim } = result.refused
+      const { code, reply, exceededLimit, visibleMistake } = result.refused
       if (code === 'keys-unavailable') {
         this.#parts.counters.countLoginFailure(`token-${code}`)
         return { refusal: REFUSALS.keysUnavailable }
       }
       const user = signedUser(this.#parts.authenticator, token, result.refused)
       if (user !== undefined) this.recentUsers.noteRejection(user, `token-${code}`)
-      const mistake = exceededLimit ?? malformedClaim
+      const mistake = exceededLimit ?? visibleMistake
       if (mistake !== undefined) {
         const text = `${CLOSES.invalidToken.text}: ${mistake}`
         const cause = closeWith(CLOSES.invalidToken, { text })
@@ -610,6 +610,7 @@ export class Login {
     const { counters, peerLog } = this.#parts
     const { id, address } = client.origin
     counters.tokensRefused++
+    if (code === 'issued-in-future') peerLog.write('issuerClock', () => ({ id, detail }))
     peerLog.write('tokenRefused', () => ({
       id,
       address,

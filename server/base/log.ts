@@ -227,6 +227,12 @@ export const PEER_LINES = {
   protocolError: { level: 'debug', text: 'protocol error' },
   tokenAccepted: { level: 'debug', text: 'token accepted' },
   tokenRefused: { level: 'info', text: 'token rejected' },
+  issuerClock: {
+    level: 'warn',
+    text: "a token is from the future: its issuer's clock is ahead by more than jwt-leeway. Synchronize the clocks of the application, this server and its upstream",
+    directives: ['jwt-leeway'],
+  },
+  operationWarning: { level: 'warn', text: 'a call of the backend API got a warning' },
   unknownRole: { level: 'warn', text: 'token has an unknown role, which grants nothing' },
   noGrants: { level: 'warn', text: 'token has no role and grants no channels' },
   ceilingDenied: { level: 'warn', text: 'a ceiling denies a channel that the token grants' },

@@ -68,8 +68,10 @@ export function readPayload(
   const exp = readTime(own('exp'), 'exp')
   if (exp === undefined) throw new TokenFault('no-expiry', "missing 'exp' claim")
   const iat = readTime(own('iat'), 'iat')
-  if (iat !== undefined && iat > latest)
-    throw new TokenFault('issued-in-future', "'iat' claim is in the future")
+  if (iat !== undefined && iat > latest) {
+    const seconds = Math.round(iat - nowSeconds)
+    throw new TokenFault('issued-in-future', `'iat' claim is in the future, by ${seconds} s`)
+  }
   const nbf = readTime(own('nbf'), 'nbf')
   if (nbf !== undefined && nbf > latest)
     throw new TokenFault('not-yet-valid', "token is not valid yet: 'nbf' claim is in the future")

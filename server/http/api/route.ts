@@ -7,6 +7,7 @@ import {
   type OperationName,
 } from '../../../shared/operations/table.ts'
 import { RETRY_AGE_HEADER } from '../../../shared/protocol/retry-window.ts'
+import { shown } from '../../base/log.ts'
 import { CallerLink } from '../../api/link.ts'
 import { runOperation } from '../../api/run.ts'
 import { retryWindowMs } from '../../command/pubsub/publish-request.ts'
@@ -71,7 +72,9 @@ function routeOf({ core }: ApiEntrance, name: OperationName, url: string): Clien
         const id = takesId ? defaultIdOf(core, request.headers) : undefined
         const link = new CallerLink(caller, core.scheduler, id, core.config)
         link.spill = result.spill
-        return await result.encode(await runOperation(name, json, link))
+        const outcome = await runOperation(name, json, link)
+        logWarning(core, name, outcome['warning'])
+        return await result.encode(outcome)
       } catch (error) {
         if (error instanceof BackendError) return failureOfError(error)
         throw error
@@ -80,6 +83,13 @@ function routeOf({ core }: ApiEntrance, name: OperationName, url: string): Clien
       }
     },
   }
+}
+
+/** A caller without the library rarely reads the warning, which may be all that reveals its wrong clock. */
+function logWarning(core: ApiEntrance['core'], operation: OperationName, warning: unknown): void {
+  if (typeof warning !== 'string') return
+  const isHidden = core.config.boolean('hide-user-data-from-log')
+  core.peerLog.write('operationWarning', () => ({ operation, warning: shown(warning, isHidden) }))
 }
 
 function readBody({ headers, url }: FastifyRequest, body: Buffer): Body | Failure {

@@ -21,8 +21,8 @@ export interface TokenRefusal {
   readonly reply: TokenReply
   /** Set for a {@link TokenLimitFault}: the end of the reply. */
   readonly exceededLimit?: string
-  /** Set if a well-signed token has a claim of the wrong form, which its holder can read anyway: the end of a WebSocket's close reason. */
-  readonly malformedClaim?: string
+  /** Set if a well-signed token has a mistake that its holder can read anyway: the end of a WebSocket's close reason. */
+  readonly visibleMistake?: string
   /** A clause for the log alone; never holds the token, may hold names out of it. */
   readonly detail: string
   /** Key id the token names as a byte string, once its header could be read. */
@@ -50,6 +50,16 @@ function tokenHash(token: string): string {
   return createHash('sha256').update(head, 'latin1').digest('hex').slice(0, 16)
 }
 
+const CHECK_CLOCK = ". Check the issuer's clock"
+
+/** The faults that are {@link TokenRefusal.visibleMistake}, each with the words that follow its message. */
+const ADVICE: Partial<Record<FaultCode, string>> = {
+  claim: '',
+  grants: '',
+  'issued-in-future': CHECK_CLOCK,
+  'not-yet-valid': CHECK_CLOCK,
+}
+
 function replyOf(code: FaultCode): TokenReply {
   if (code === 'expired') return 'WRONGPASS token expired'
   if (code === 'keys-unavailable') return 'TRYAGAIN issuer keys are temporarily unavailable'
@@ -66,6 +76,7 @@ export function refuse(
     error instanceof TokenFault
       ? error
       : new TokenFault('internal', `internal error: ${String(error)}`)
+  const advice = ADVICE[code]
   return {
     code,
     ...(error instanceof TokenLimitFault
@@ -74,7 +85,7 @@ export function refuse(
           exceededLimit: error.exceededLimit,
         }
       : { reply: replyOf(code) }),
-    ...(names.key && (code === 'claim' || code === 'grants') && { malformedClaim: message }),
+    ...(names.key && advice !== undefined && { visibleMistake: message + advice }),
     detail: message,
     ...(names.kid === undefined ? {} : { kid: names.kid }),
     ...(names.jti === undefined ? {} : { jti: names.jti }),

@@ -109,21 +109,27 @@ describeInChromium('<respcast-channel>', (browser) => {
     await expect.poll(sent).toBe('new')
   })
 
-  test('names the claim of a token whose subject is a number', async () => {
+  test.each([
+    ['a numeric subject', { sub: 42 }, 0, "'sub' claim must be a string"],
+    ['a clock that is ahead', {}, 60, /in the future, by \d+ s. Check the issuer's clock/],
+    ['a clock that is far behind', {}, -3600, 'already expired: check the clock'],
+  ])('names the cause for a token route with %s', async (_name, claims, skewSeconds, cause) => {
     const secret = 'x'.repeat(32)
     vi.stubEnv('RESPCAST_JWT_SECRET', secret)
     onTestFinished(() => void vi.unstubAllEnvs())
-    const token = await new SignJWT({ iss: 'respcast', aud: 'respcast', sub: 42 })
+    const iat = Date.now() / 1000 + skewSeconds
+    const token = await new SignJWT({ iss: 'respcast', aud: 'respcast', sub: '42', ...claims })
       .setProtectedHeader({ alg: 'HS256' })
-      .setExpirationTime('15m')
+      .setIssuedAt(iat)
+      .setExpirationTime(iat + 900)
       .sign(Buffer.from(secret))
     const site = await startSite(browser(), {
-      '/': () => pageWith(ELEMENT, { meta: META.replace('/token', '/numeric') }),
-      '/numeric': () => token,
+      '/': () => pageWith(ELEMENT, { meta: META.replace('/token', '/own') }),
+      '/own': () => token,
     })
     await site.open()
     await site.assertStatus('denied')
-    await expect.poll(() => site.printed.join('\n')).toContain("'sub' claim must be a string")
+    await expect.poll(() => site.printed.join('\n')).toMatch(cause)
   })
 
   test.each([

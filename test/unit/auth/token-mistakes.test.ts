@@ -18,6 +18,20 @@ function start(directives: Directives = {}) {
   return { server, logIn, warnings: () => lines.filter(({ msg }) => msg.startsWith('token has')) }
 }
 
+test.each([
+  [undefined, 1],
+  [Buffer.alloc(32), 0],
+])(
+  "only a signed token from the future causes a warning of its issuer's clock: %#",
+  async (secret, count) => {
+    const { log, lines } = recordedLog()
+    const token = compact({ alg: 'HS256' }, payload({ iat: NOW + 8 }), hmac(secret))
+    await new TestCore({}, log).connect().sendAndWait('AUTH', 'jwt', token)
+    const warnings = lines.filter(({ level, msg }) => level === 'warn' && msg.includes('clock'))
+    expect(warnings).toHaveLength(count)
+  },
+)
+
 describe('A missing or unknown role', () => {
   test.each([
     [{}, `${NO_COMMAND}: the token has no role and grants no channels`, {}],
@@ -113,6 +127,11 @@ describe.each([
   [{ sub: 42 }, "'sub' claim must be a string"],
   [{ sub: null }, "'sub' claim must be a string"],
   [{ iat: '1700000000' }, "'iat' claim must be a Unix time in seconds"],
+  [{ iat: NOW + 8 }, "'iat' claim is in the future, by 8 s. Check the issuer's clock"],
+  [
+    { nbf: NOW + 8 },
+    "token is not valid yet: 'nbf' claim is in the future. Check the issuer's clock",
+  ],
   [{ respcast_settle: 1 }, "'respcast_settle' claim must be true or false"],
   // A nil slice of Go, and an array of PHP with a gap in its keys.
   [{ respcast: { subscribe: null } }, 'subscribe in the grants claim must be an array'],

@@ -4,11 +4,13 @@ import { pathAdvice, proxyAdvice, socketUrl } from '../../client/connection/sock
 import { isGuestToken } from '../../client/connection/token-answer.ts'
 import { authorizeAt, fetchToken, TokenRouteError } from '../../client/connection/token-route.ts'
 import { subjectOf as subjectOfToken } from '../../client/connection/token-source.ts'
+import type { Emitter } from '../../client/emitter.ts'
 import { connect, SignedOutError } from '../../client/index.ts'
 import type { Cause, ConnectOptions, RespcastClient, TokenProvider } from '../../client/index.ts'
 import { hasAppDefaults } from '../../client/options.ts'
 import { OWNER } from '../../client/owner.ts'
 import type { OwnerOptions } from '../../client/owner.ts'
+import type { ConnectionState } from '../../client/types.ts'
 import { checkOptions, configurationOf, userIn } from './session-options.ts'
 import type { SessionOptions } from './session-options.ts'
 
@@ -22,6 +24,9 @@ const NO_URL = 'Respcast needs url: the address of the server, as in RESPCAST_UR
 
 const NO_LOGIN =
   'Respcast got no login: the provider has neither authorize nor token, and no cookie was accepted'
+
+const EXPIRED_ON_ARRIVAL =
+  'Respcast got a new token that had already expired: check the clock of the host that mints it, and that it is not cached'
 
 /**
  * The client of one user, for the providers of React, Vue and Svelte. A session without a user takes the first that signs in.
@@ -42,6 +47,8 @@ export class Session {
   #rejection: Cause | undefined
   #rejectedMs: number | undefined
   #tokenSubject: string | undefined
+  /** The last token had expired when it arrived, by this device's clock. */
+  #wasExpired = false
   /** The last token was not a guest's, and the page has not learned of a sign-out since. */
   #wasSignedIn = false
   #printed: string | undefined
@@ -72,6 +79,7 @@ export class Session {
     const url = socketUrl(options.url ?? '', hasAppDefaults(options))
     this.client = connect<Record<string, unknown>>(url, settings)
     this.#adviseOnFailure(url)
+    this.#adviseOnExpiry()
   }
 
   /** The user whose state the components hold, also while the provider's `user` is undefined. */
@@ -161,6 +169,15 @@ export class Session {
     })
   }
 
+  /** This device's clock may be wrong too, so it counts only if the server rejects the token. */
+  #adviseOnExpiry(): void {
+    const advise = (state: ConnectionState): void => {
+      if (state.status === 'denied' && state.cause.name === 'unauthorized' && this.#wasExpired)
+        this.#print('warn', EXPIRED_ON_ARRIVAL)
+    }
+    ;(this.client as Pick<Emitter, 'on'>).on('state', advise, true)
+  }
+
   get #isHeld(): boolean {
     const { state } = this.client
     return state.status === 'idle' && state.cause === this.#cause
@@ -190,6 +207,7 @@ export class Session {
       throw error
     })
     if (signal.aborted || !token) return token
+    this.#wasExpired = Number(claimsOf(token)?.['exp']) * 1000 < Date.now()
     if (!isGuestToken(token)) this.#wasSignedIn = true
     else if (this.#wasSignedIn || this.#hadUser) {
       this.#reject('signed-out', 'The session has ended: the token route answered for a guest')
