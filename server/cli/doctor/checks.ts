@@ -23,11 +23,13 @@ import {
   checkUpstream,
   upstreamWarnings,
 } from './server-checks.ts'
+import { NO_REDIS, traceChecks, type Trace } from './trace-checks.ts'
 
 /** What the command line asks to check. */
 export interface Plan extends Pick<Page, 'origins' | 'channel'> {
   readonly remote: Remote
   readonly login: Login | undefined
+  readonly trace: Trace | undefined
 }
 
 const NEEDS_LOGIN = skipped('needs the login')
@@ -39,7 +41,7 @@ const CUT_OFF = failed(
 
 /** Runs all checks of one URL, causes before their effects. */
 export async function* checksOf(url: string, plan: Plan): AsyncGenerator<Check> {
-  const { remote, login, origins, channel } = plan
+  const { remote, login, origins, channel, trace } = plan
   const publicUrl = url.replace(ADMIN_PATH, '')
   const status = await fetchReadiness(publicUrl)
   if (status instanceof BackendError) {
@@ -61,19 +63,26 @@ export async function* checksOf(url: string, plan: Plan): AsyncGenerator<Check> 
   const isFenced = error && isCutOff(`${error.code} ${error.message}`)
   yield ['upstream', facts ? checkUpstream(facts) : isFenced ? CUT_OFF : unknown]
   if (facts) yield* upstreamWarnings(facts)
+  if (!trace && facts?.lacksRedisUrl) yield ['redis', { status: 'warning', ...NO_REDIS }]
   if (facts?.quota) {
     const { cause, remedy } = facts.quota
     yield ['revocations', { status: 'warning', detail: cause, remedy: `${remedy}.` }]
   }
   yield ['clock', facts ? checkClock(facts) : unknown]
-  yield ['address', facts && api ? checkAddress(facts, api) : unknown]
-  yield ['spoofing', facts && api ? await checkSpoofing(facts, api) : unknown]
+  // A trace also runs beside the server, where no proxy is in between.
+  if (!trace) {
+    yield ['address', facts && api ? checkAddress(facts, api) : unknown]
+    yield ['spoofing', facts && api ? await checkSpoofing(facts, api) : unknown]
+  }
+  const page = { url: webSocketUrlOf(publicUrl, facts?.webSocketPath), origins, channel, api }
   yield* pageChecks(
-    { url: webSocketUrlOf(publicUrl, facts?.webSocketPath), origins, channel, api },
+    page,
     facts?.listener === 'admin' && url === publicUrl
       ? skipped('this is the admin listener', 'Pass the URL that pages use.')
       : undefined,
   )
+  if (trace && api) yield* traceChecks({ ...page, api }, trace, facts?.health?.hasUpstream)
+  else if (trace) yield ['broadcast', failed('--trace needs the login', 'See the check login.')]
   if (channel === undefined) return
   for (const feature of ['history', 'presence'] as const)
     yield [feature, api ? await checkFeature(api, feature, channel) : NEEDS_LOGIN]

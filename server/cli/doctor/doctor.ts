@@ -8,7 +8,7 @@ import { remoteOf } from '../remote/url.ts'
 import { jsonText, linesText } from '../terminal.ts'
 import { checksOf } from './checks.ts'
 import type { Finding } from './finding.ts'
-import { DOCTOR } from './options.ts'
+import { DOCTOR, TRACE_SECONDS } from './options.ts'
 import { secretChecks } from './secret-checks.ts'
 
 /**
@@ -22,9 +22,16 @@ export async function doctor(
   isJson: boolean,
   report: (note: string) => void,
 ): Promise<number> {
-  const { channel, origin } = await validInput(DOCTOR.input, invocation)
+  const {
+    channel,
+    origin,
+    trace: user,
+    wait = TRACE_SECONDS,
+  } = await validInput(DOCTOR.input, invocation)
   const remote = remoteOf(invocation)
-  const plan = { remote, login: loginOf(remote, invocation), origins: originsOf(origin), channel }
+  const trace = user === undefined ? undefined : { user, waitSeconds: wait, report }
+  const login = loginOf(remote, invocation)
+  const plan = { remote, login, origins: originsOf(origin), channel, trace }
   const checks: (Finding & { url: string; name: string })[] = []
   for (const url of remote.urls) {
     report(`checking ${url}`)

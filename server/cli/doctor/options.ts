@@ -1,5 +1,8 @@
-import { CHANNEL } from '../../../shared/operations/fields.ts'
-import { object, text } from '../../../shared/operations/schema.ts'
+import { CHANNEL, USER } from '../../../shared/operations/fields.ts'
+import { integer, object, text } from '../../../shared/operations/schema.ts'
+
+/** Time to switch to the browser, and to change something there. */
+export const TRACE_SECONDS = 30
 
 /** The command's entry in the table of remote commands. */
 export const DOCTOR = {
@@ -12,6 +15,15 @@ export const DOCTOR = {
         'The origin of your pages, or several with commas. Default: RESPCAST_ORIGINS.',
         4_096,
       ),
+      trace: {
+        ...USER,
+        description:
+          "Also follow your application's next message, through the Redis in REDIS_URL to an open page of this user.",
+      },
+      wait: integer(`Seconds that --trace waits for that message. Default: ${TRACE_SECONDS}.`, {
+        minimum: 1,
+        maximum: 3_600,
+      }),
     },
   ),
   positional: ['channel'],

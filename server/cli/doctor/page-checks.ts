@@ -64,13 +64,18 @@ export async function* pageChecks(page: Page, obstacle?: Finding): AsyncGenerato
     yield ['origin', blocked ?? (await checkUpgrade(page.url, origin))]
 
   const { channel } = page
-  const probe = `bench:doctor-${randomBytes(6).toString('hex')}`
+  const probe = probeChannel()
   const login = blocked ?? (await inSession(page, probe, () => ok('a page can log in')))
   yield ['token', login]
   const noToken = login.status === 'ok' ? undefined : skipped('needs a token login')
   yield ['round-trip', noToken ?? (await inSession(page, probe, checkRoundTrip))]
   if (channel !== undefined)
     yield ['channel', noToken ?? (await inSession(page, channel, checkChannel))]
+}
+
+/** A channel that no client has. */
+export function probeChannel(): string {
+  return `bench:doctor-${randomBytes(6).toString('hex')}`
 }
 
 async function checkUpgrade(url: string, origin?: string): Promise<Finding> {
@@ -90,7 +95,7 @@ async function checkUpgrade(url: string, origin?: string): Promise<Finding> {
 }
 
 /** Logs in with a token for a channel, and runs a check. */
-async function inSession(
+export async function inSession(
   page: Page,
   channel: string,
   check: (session: Session, channel: string) => Finding | Promise<Finding>,
@@ -134,15 +139,19 @@ async function checkRoundTrip({ api, connection }: Session, channel: string): Pr
     const remedy = `Allow &bench:* in the ceiling, and let ${api.username} publish there.`
     return skipped('the channels bench:* are not allowed', remedy)
   }
-  const timer = systemClock.after(TIMEOUT_MS, () => connection.close())
-  const push = await connection.receive()
-  timer.cancel()
-  if (push !== undefined && isPush(push) && textOf(push.items.at(-1)) === channel)
-    return ok('a message from the backend reached the page')
+  if (await receives(connection, channel)) return ok('a message from the backend reached the page')
   return failed(
     'a message from the backend did not reach the page',
     'Give all instances behind this URL the same upstream, or run only one.',
   )
+}
+
+/** Reports whether the next message of a subscribed connection has this payload, and comes in time. */
+export async function receives(connection: Connection, payload: string): Promise<boolean> {
+  const timer = systemClock.after(TIMEOUT_MS, () => connection.close())
+  const push = await connection.receive()
+  timer.cancel()
+  return push !== undefined && isPush(push) && textOf(push.items.at(-1)) === payload
 }
 
 async function checkChannel(session: Session, channel: string): Promise<Finding> {

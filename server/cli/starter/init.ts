@@ -142,7 +142,7 @@ function platformSteps({ origins }: InitOptions, { admin }: Secrets): string {
   return `
 Set these variables on your platform, and start the server with: respcast --platform
 ${origins.length === 0 ? 'First change RESPCAST_ORIGINS to the origins of your pages.\n' : ''}Give your backend the same secrets, and the server's address as RESPCAST_URL.
-To keep bans and history across deploys, also set REDIS_URL.
+To deliver messages published to Redis, and to keep bans and history across deploys, also set REDIS_URL.
 For the console at /admin, also set RESPCAST_ADMIN_PASSWORD=${admin}
 `
 }

@@ -107,7 +107,8 @@ test.each([
 })
 
 test.each([
-  [{}, [/forgets bans and history/]],
+  [{}, [/messages published to Redis do not arrive.*forgets bans and history/]],
+  [{ REDIS_URL: '', REDIS_HOST: 'redis' }, [/do not arrive.*REDIS_HOST is not read/]],
   [REDIS, []],
   [{ RESPCAST_CONF_DIR: '/data' }, []],
   [{ REDIS_URL: 'rediss://cache', RESPCAST_CONF_UPSTREAM_TLS_VERIFY: 'no' }, [/not verified/]],
