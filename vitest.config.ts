@@ -93,7 +93,7 @@ const RELEASE_PROJECTS = [
   project('release:docs', ['release/docs', 'release/source']),
   project('release:languages', ['release/languages', 'release/frameworks']),
   project('release:backends', ['release/backends'], {
-    ...IN_CHROMIUM,
+    globalSetup: [...IN_CHROMIUM.globalSetup, 'test/release/backends/new-applications.ts'],
     testTimeout: 240_000,
     ...alone(2, 2),
   }),

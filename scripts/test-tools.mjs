@@ -142,11 +142,6 @@ const others = [
   ...['actionlint', 'docker-compose', 'traefik'].map(conda),
 ]
 
-const gem = (name, debian = `ruby-${name}`) => ({
-  name: `Ruby's ${name}`,
-  isPresent: () => runs('ruby', '-e', `gem '${name}'`),
-  debian,
-})
 const phpExtension = (name, debian) => ({
   name: `PHP's ${name}`,
   isPresent: () => runs('php', '--ri', name),
@@ -160,10 +155,10 @@ const backends = [
   program('nginx', 'nginx-light'),
   // Debian 12 has Django 3.2.
   { ...conda('celery'), conda: 'celery+django+pyjwt+redis-py+requests' },
-  ...['rails', 'jwt', 'redis', 'sidekiq', 'sqlite3'].map((name) => gem(name)),
-  program('puma'),
-  file('/usr/share/php/Illuminate/Foundation', 'php-cli php-laravel-framework'),
-  file('/usr/share/php/GuzzleHttp/Client.php', 'php-guzzlehttp-guzzle'),
+  program('faketime'),
+  // For .ci/frameworks. Rails 8.1 and Laravel 13 need the Ruby and PHP of Debian 13.
+  program('bundle', 'ruby-dev ruby-bundler build-essential libyaml-dev'),
+  program('php', 'php-cli php-curl php-mbstring php-xml composer unzip'),
   phpExtension('redis', 'php-redis'),
   phpExtension('pdo_sqlite', 'php-sqlite3'),
   program('go', 'golang-go'),

@@ -28,7 +28,8 @@ jobs:
         job: ${{ fromJSON(needs.list.outputs.jobs) }}
     runs-on: ubuntu-24.04
     container:
-      image: node:20-bookworm
+      # The current Rails and Laravel need the Ruby and PHP of Debian 13.
+      image: node:20-${{ matrix.job == 'backends' && 'trixie' || 'bookworm' }}
       # --init reaps the processes that the tests kill. Buildah and debootstrap have to mount.
       options: --init ${{ matrix.job == 'image' && '--privileged' || '' }}
     timeout-minutes: 45
@@ -42,4 +43,11 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
+      - if: matrix.job == 'backends'
+        name: Install the current Django
+        run: |
+          apt-get update && apt-get install -y python3-venv
+          python3 -m venv /opt/django
+          /opt/django/bin/pip install django celery pyjwt redis requests
+          echo /opt/django/bin >> "$GITHUB_PATH"
       - run: bash .ci/release ${{ matrix.job }}

@@ -1,19 +1,13 @@
 // The manual's samples, each in an application with the same users, team and URLs.
 
-import { cpSync, existsSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs'
+import { appendFileSync, cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
-import { namedBlocks } from '../../support/manual/named-blocks.ts'
+import { join } from 'node:path'
+import { inject } from 'vitest'
 import { run } from '../../support/programs/packaged.ts'
-import { ROOT } from '../../support/process.ts'
-import { findProgram } from '../../support/programs/programs.ts'
-import { GUIDE } from './guide.ts'
-
-const APPS = join(import.meta.dirname, 'apps')
-export const EXAMPLE = join(ROOT, 'web/examples/django')
-
-/** Django and Celery share an environment. */
-export const python = () => join(dirname(realpathSync(findProgram('celery'))), 'python')
+import { addBlocks, addFixture, edit } from './assemble.ts'
+import { commandsOf, inlineCode } from './guide.ts'
+import { DJANGO_ENV, python } from './new-applications.ts'
 
 const JARS = [
   ...['aop', 'beans', 'context', 'core', 'expression', 'web', 'web.servlet'].map(
@@ -36,71 +30,54 @@ const JARS = [
 ]
 const CLASS_PATH = ['-cp', ['.', ...JARS.map((name) => `/usr/share/java/${name}.jar`)].join(':')]
 
-/** Copies an application, and adds a page's blocks. A block replaces the word GUIDE in a file that exists. */
-function assemble(folder, name, page, languages) {
-  cpSync(join(APPS, name), folder, { recursive: true })
-  for (const { language, file, text } of namedBlocks(page)) {
-    if (!languages.includes(language)) continue
-    const path = join(folder, file)
-    mkdirSync(dirname(path), { recursive: true })
-    const frame = existsSync(path) ? readFileSync(path, 'utf8') : 'GUIDE'
-    writeFileSync(
-      path,
-      frame.replace('GUIDE', () => text),
-    )
-  }
+function copyApplication(name, folder) {
+  const { folder: source, error } = inject('applications')[name]
+  if (error) throw new Error(error)
+  cpSync(source, folder, { recursive: true, verbatimSymlinks: true })
 }
 
-function addScripts(folder, library, path) {
-  mkdirSync(folder, { recursive: true })
-  cpSync(join(ROOT, 'dist/client/element.js'), join(folder, 'respcast.js'))
-  cpSync(join(ROOT, 'node_modules', path), join(folder, `${library}.js`))
-  cpSync(join(EXAMPLE, 'teams/static/style.css'), join(folder, 'style.css'))
+function assemble(folder, name, section) {
+  addFixture(folder, name)
+  addBlocks(folder, 'docs/guides/token-routes.md', section)
 }
-
-const addHtmx = (folder) => addScripts(folder, 'htmx', 'htmx-2/dist/htmx.min.js')
 
 /** Runs SQL in an application's database. @returns The rows. */
-export async function query(folder, sql) {
+export async function query(database, sql) {
   const program = `import json, sqlite3, sys
-db = sqlite3.connect("db.sqlite3", timeout=20)
+db = sqlite3.connect(sys.argv[2], timeout=20)
 *script, last = sys.argv[1].rstrip("; \\n").split(";")
 db.executescript(";".join(script))
 print(json.dumps(db.execute(last).fetchall()))
 db.commit()`
-  return JSON.parse((await run(folder, python(), ['-c', program, sql])).stdout)
+  return JSON.parse((await run(tmpdir(), python(), ['-c', program, sql, database])).stdout)
 }
 
-const createTables = (folder) => query(folder, readFileSync(join(APPS, 'schema.sql'), 'utf8'))
+const LOGIN = { page: '/login/', field: 'username', button: 'Log in', nameOf: (user) => user }
 
-const php = (code) => [
-  'php',
-  '-r',
-  `$app = require 'bootstrap/app.php'; $app->make(Illuminate\\Contracts\\Console\\Kernel::class)->bootstrap(); ${code}`,
-]
+const PLAIN = { channels: 'team:*', channel: (id) => `team:${id}`, login: LOGIN }
 
 /**
  * - `route` and `layout`: the files with the token's lifetime and the meta tag.
  * - `programs`: the web server and the worker.
  * - `script`: the command for a piece of code, such as those of `code`.
+ * - `cacheInRedis`: changes the default cache to Redis.
  */
 export const FRAMEWORKS = {
   Django: {
-    channels: 'team:*',
-    channel: (id) => `team:${id}`,
+    ...PLAIN,
     csrf: ['csrftoken', 'X-CSRFToken'],
     route: 'teams/tokens.py',
     layout: 'teams/templates/base.html',
+    database: 'db.sqlite3',
     tasks: 'teams_task',
-    async install(folder, env) {
-      cpSync(EXAMPLE, folder, {
-        recursive: true,
-        filter: (path) => !/\.venv|db\.sqlite3/.test(path),
-      })
-      addHtmx(join(folder, 'teams/static'))
-      for (const command of ['migrate', 'seed'])
-        await run(folder, python(), ['manage.py', command], env)
-    },
+    sessions: 'django_session',
+    env: DJANGO_ENV,
+    install: (folder) => copyApplication('Django', folder),
+    cacheInRedis: (folder, { REDIS_URL }) =>
+      appendFileSync(
+        join(folder, 'shop/settings.py'),
+        `CACHES = {"default": {"BACKEND": "django.core.cache.backends.redis.RedisCache", "LOCATION": "${REDIS_URL}"}}`,
+      ),
     programs: (port) => [
       [python(), 'manage.py', 'runserver', '--noreload', `127.0.0.1:${port}`],
       [python(), '-m', 'celery', '-A', 'teams', 'worker', '--pool=threads', '--without-mingle'],
@@ -115,23 +92,33 @@ with transaction.atomic():
     },
   },
   Rails: {
-    channels: 'shop:team:*',
-    channel: (id) => `shop:team:${id}`,
-    csrf: ['csrf_token', 'X-CSRF-Token'],
+    ...PLAIN,
+    login: {
+      page: '/session/new',
+      action: '/session',
+      field: 'email_address',
+      button: 'Sign in',
+      nameOf: (user) => `${user}@example.com`,
+    },
     route: 'app/controllers/tokens_controller.rb',
     layout: 'app/views/layouts/application.html.erb',
+    database: 'storage/production.sqlite3',
     tasks: 'tasks',
-    env: { RAILS_ENV: 'production', SECRET_KEY_BASE: 'only-for-this-test' },
-    async install(folder) {
-      assemble(folder, 'rails', GUIDE, ['ruby', 'erb'])
-      addScripts(join(folder, 'public'), 'turbo', '@hotwired/turbo/dist/turbo.es2017-umd.js')
-      await createTables(folder)
-    },
+    sessions: 'sessions',
+    env: { RAILS_ENV: 'production' },
+    hasChildren: true,
+    install: (folder) => copyApplication('Rails', folder),
+    cacheInRedis: (folder) =>
+      edit(
+        join(folder, 'config/environments/production.rb'),
+        ':solid_cache_store',
+        ':redis_cache_store',
+      ),
     programs: (port) => [
-      ['puma', '--bind', `tcp://127.0.0.1:${port}`],
-      ['sidekiq', '--require', './config/environment.rb', '--concurrency', '3'],
+      ['ruby', 'bin/rails', 'server', '-b', '127.0.0.1', '-p', `${port}`],
+      ['ruby', 'bin/jobs'],
     ],
-    script: (code) => ['ruby', '-r', './config/environment', '-e', code],
+    script: (code) => ['ruby', 'bin/rails', 'runner', code],
     code: {
       clearCache: 'Rails.cache.clear',
       rollBackRemoval:
@@ -139,41 +126,48 @@ with transaction.atomic():
     },
   },
   Laravel: {
-    channels: 'laravel_database_*',
-    channel: (id) => `laravel_database_private-team.${id}`,
+    login: LOGIN,
+    channels: /'(.*)'/.exec(inlineCode("--channels 'laravel"))[1],
+    channel: (id) => `laravel-database-private-team.${id}`,
     csrf: ['XSRF-TOKEN', 'X-XSRF-TOKEN'],
     route: 'app/Http/Controllers/TokenController.php',
     layout: 'resources/views/team.blade.php',
+    database: 'database/database.sqlite',
     tasks: 'tasks',
-    async install(folder) {
-      assemble(folder, 'laravel', GUIDE, ['php', 'blade'])
-      for (const path of ['storage', 'bootstrap/cache']) mkdirSync(join(folder, path))
-      addHtmx(join(folder, 'public'))
-      await createTables(folder)
-      // The first start writes caches, for which two programs would race.
-      await run(folder, 'php', php('').slice(1))
+    sessions: 'sessions',
+    hasChildren: true,
+    /** It gets no variables but those of its `.env`. */
+    hasDotenv: true,
+    async install(folder, { RESPCAST_URL, REDIS_URL }, printedByInit) {
+      copyApplication('Laravel', folder)
+      writeFileSync(join(folder, 'respcast.env'), printedByInit)
+      await run(folder, 'sh', ['-c', commandsOf('dotenv').join('\n')])
+      edit(join(folder, '.env'), 'http://localhost:8080', RESPCAST_URL)
+      edit(join(folder, '.env'), 'REDIS_PORT=6379', `REDIS_PORT=${new URL(REDIS_URL).port}`)
     },
+    cacheInRedis: (folder) =>
+      appendFileSync(join(folder, '.env'), 'CACHE_STORE=redis\nREDIS_CACHE_DB=0\n'),
+    logOf: (folder) =>
+      readFileSync(join(folder, 'storage/logs/laravel.log'), { encoding: 'utf8', flag: 'a+' }),
     programs: (port) => [
-      ['php', '-S', `127.0.0.1:${port}`, '-t', 'public'],
+      ['php', 'artisan', 'serve', `--port=${port}`],
       ['php', 'artisan', 'queue:work', '--sleep=0.2'],
     ],
-    script: php,
+    script: (code) => ['php', 'artisan', 'tinker', '--execute', code],
     code: {
-      clearCache: 'cache()->flush();',
+      clearCache: "Artisan::call('cache:clear');",
       rollBackRemoval:
-        "$app['db']->beginTransaction(); App\\Models\\Membership::find(1)->delete(); $app['db']->rollBack();",
+        'DB::beginTransaction(); App\\Models\\Membership::find(1)->delete(); DB::rollBack();',
     },
   },
 }
-
-const PLAIN = { channels: 'team:*', channel: (id) => `team:${id}` }
 
 export const BACKENDS = {
   ...FRAMEWORKS,
   Go: {
     ...PLAIN,
     async install(folder) {
-      assemble(folder, 'go', 'docs/guides/token-routes.md', ['go'])
+      assemble(folder, 'go', 'Go')
       const env = {
         ...process.env,
         GO111MODULE: 'off',
@@ -187,7 +181,7 @@ export const BACKENDS = {
   Spring: {
     ...PLAIN,
     async install(folder) {
-      assemble(folder, 'spring', 'docs/guides/token-routes.md', ['java'])
+      assemble(folder, 'spring', 'Spring')
       await run(folder, 'javac', [...CLASS_PATH, 'Main.java', 'TokenController.java'])
     },
     programs: () => [['java', ...CLASS_PATH, 'Main']],

@@ -5,8 +5,8 @@ import { folderWith } from '../../support/folder.ts'
 import { namedBlocks } from '../../support/manual/named-blocks.ts'
 import { run } from '../../support/programs/packaged.ts'
 import { ROOT } from '../../support/process.ts'
-import { EXAMPLE, python } from './backends.ts'
 import { GUIDE } from './guide.ts'
+import { EXAMPLE, python } from './new-applications.ts'
 
 const unindented = (text) => text.replaceAll(/^ +/gm, '')
 

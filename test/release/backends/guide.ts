@@ -1,5 +1,8 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { splitWords } from '../../../shared/base/words.ts'
 import { namedBlock } from '../../support/manual/named-blocks.ts'
+import { ROOT } from '../../support/process.ts'
 
 export const GUIDE = 'docs/start/django-rails-laravel.md'
 
@@ -9,6 +12,16 @@ export const commandsOf = (name) =>
     .replaceAll(/\\\n\s*/g, '')
     .trim()
     .split('\n')
+
+/** The code in the guide's prose that begins so, as a line. */
+export function inlineCode(start) {
+  const spans = readFileSync(join(ROOT, GUIDE), 'utf8')
+    .replaceAll(/^```[^]*?^```$/gm, '')
+    .split('`')
+  const found = spans.find((span, at) => at % 2 === 1 && span.startsWith(start))
+  if (found === undefined) throw new Error(`${GUIDE} has no \`${start}…\``)
+  return `${found}\n`
+}
 
 /** The arguments of the guide's `init`, for other channels and another origin. */
 export function initArguments(channels, origin) {

@@ -1,78 +1,35 @@
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { appendFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { decodeJwt } from 'jose'
+import { describe, expect, test } from 'vitest'
 import { describeInChromium } from '../../browser/chromium.ts'
 import { screenshot } from '../../browser/example.ts'
-import { FRAMEWORKS, query } from './backends.ts'
-import { PATIENCE, startStack } from './stack.ts'
+import { FRAMEWORKS } from './backends.ts'
+import { add, assertStatus, poll, press, shown, startSite } from './site.ts'
+import { PATIENCE } from './stack.ts'
 
-const poll = (read) => expect.poll(read, { ...PATIENCE, interval: 250 })
-const assertStatus = (page, status) =>
-  poll(() => page.getAttribute('respcast-channel', 'status')).toBe(status)
-const press = (page, name) => page.getByRole('button', { name }).click()
+const withSettings = (text) => (folder) => appendFileSync(join(folder, 'shop/settings.py'), text)
 
-async function add(page, title) {
-  await page.fill('[name=title]', title)
-  const answered = page.waitForResponse(
-    (response) => response.request().method() === 'POST' && /tasks/.test(response.url()),
-  )
-  await press(page, 'Add')
-  expect((await answered).ok()).toBe(true)
+/** Causes a gap. The page keeps its token. */
+async function causeReload({ valkey }) {
+  await valkey.ask('CLIENT', 'KILL', 'TYPE', 'pubsub')
+}
+
+/** Deletes the sessions, and causes a reload. */
+async function assertEndOfSession(site, backend) {
+  const ann = await site.logIn('ann')
+  await site.insert('before')
+  await causeReload(site)
+  await site.assertEqual([ann], ['before'])
+  await site.query(`delete from ${backend.sessions}`)
+  await causeReload(site)
+  await poll(() => ann.getAttribute('respcast-channel', 'error')).toBe('You are not signed in.')
+  expect(await shown(ann)).toEqual([['before', 100]])
+  await site.assertEqual([await site.logIn('ann', ann.context())], ['before'])
 }
 
 describeInChromium('the guide in a browser', (browser) => {
-  async function start(backend, options) {
-    const stack = await startStack(backend, options)
-    const rows = () => query(stack.folder, `select title, percent from ${backend.tasks}`)
-
-    /** A tab at a round trip of 60 ms. */
-    async function openTab(context, path = '/teams/1/') {
-      const page = await context.newPage()
-      const session = await context.newCDPSession(page)
-      await session.send('Network.enable')
-      const unlimited = { downloadThroughput: -1, uploadThroughput: -1 }
-      await session.send('Network.emulateNetworkConditions', {
-        offline: false,
-        latency: 60,
-        ...unlimited,
-      })
-      await page.goto(stack.origin + path)
-      return page
-    }
-
-    async function logIn(user, context) {
-      const page = await openTab(context ?? (await newWindow()), '/login/')
-      for (const field of ['username', 'password']) await page.fill(`[name=${field}]`, user)
-      await press(page, 'Log in')
-      await assertStatus(page, 'live')
-      return page
-    }
-
-    /** Waits until the worker has finished, and each page shows the rows of the database. */
-    async function assertEqual(pages, titles) {
-      const done = titles.map((title) => [title, 100])
-      await poll(rows).toEqual(done)
-      for (const page of pages) await poll(() => shown(page)).toEqual(done)
-    }
-
-    /** Stores a row, and publishes nothing. */
-    const insert = (title) =>
-      query(
-        stack.folder,
-        `insert into ${backend.tasks} (team_id, title, percent) values (1, '${title}', 100)`,
-      )
-
-    return { ...stack, openTab, logIn, assertEqual, insert }
-  }
-
-  async function newWindow() {
-    const context = await browser().newContext({ viewport: { width: 720, height: 340 } })
-    onTestFinished(() => context.close())
-    return context
-  }
-
-  const shown = (page) =>
-    page.$$eval('li', (items) =>
-      items.map((item) => [item.textContent.trim(), item.querySelector('progress').value]),
-    )
+  const start = (backend, options) => startSite(browser(), backend, options)
 
   describe.each(Object.entries(FRAMEWORKS))('%s', (name, backend) => {
     test("shows a private list and a worker's progress, until a removal or a logout", async () => {
@@ -105,6 +62,29 @@ describeInChromium('the guide in a browser', (browser) => {
         'You are not signed in.',
       )
       await screenshot(secondTab, `${name}-logged-out`)
+
+      await site.submitLogin(ann, 'ann')
+      await site.assertEqual([ann], [...titles, 'Secret'])
+      expect(new URL(ann.url()).pathname).toMatch(/^\/teams\/1\/?$/)
+    })
+
+    test('shows a session that has ended without a recheck, and a login returns to the page', async () => {
+      const site = await start(backend)
+      await assertEndOfSession(site, backend)
+    })
+
+    test("brings a user's other pages back from a logout, with a clock that is a minute behind", async () => {
+      const site = await start(backend, { skewSeconds: -60 })
+      const [phone, laptop] = [await site.logIn('ann'), await site.logIn('ann')]
+      const renewed = laptop.waitForResponse('**/token', PATIENCE)
+      await press(phone, 'Log out')
+      const { iat } = decodeJwt(await (await renewed).text())
+      const { revocations } = await site.api.revocations('1')
+      // The first token after the recheck is good, so the page waits for no clock.
+      expect(revocations.map(({ beforeMs }) => beforeMs < iat * 1000)).toEqual([true])
+      await add(laptop, 'after the logout')
+      await site.assertEqual([laptop], ['after the logout'])
+      expect(site.respcast.log).toMatch(/clock is 6\d s behind/)
     })
 
     test('shows a row from between rendering and subscribing, and one that overtakes the reload', async () => {
@@ -158,7 +138,7 @@ describeInChromium('the guide in a browser', (browser) => {
         pages.push(await site.openTab(ann.context()))
         await add(ann, 'without Respcast')
         await press(bob, 'Log out')
-        await bob.getByRole('button', { name: 'Log in' }).waitFor()
+        await bob.getByRole('button', { name: backend.login.button }).waitFor()
       })
       await site.assertEqual(pages, ['without Respcast'])
       await assertStatus(bobsTab, 'denied')
@@ -177,7 +157,7 @@ describeInChromium('the guide in a browser', (browser) => {
     })
 
     test('shares Valkey with the cache, and rechecks nobody for a rollback', async () => {
-      const site = await start(backend)
+      const site = await start(backend, { change: backend.cacheInRedis })
       const ann = await site.logIn('ann')
       await site.runCode(backend.code.rollBackRemoval)
       await add(ann, 'kept')
@@ -209,10 +189,44 @@ describeInChromium('the guide in a browser', (browser) => {
     const site = await start(FRAMEWORKS.Django)
     const bob = await site.logIn('bob')
     // Without a signal, so that only the user's own one can cause the recheck.
-    await query(site.folder, 'delete from teams_membership')
+    await site.query('delete from teams_membership')
     await site.runCode(`from django.db import transaction
 user = User.objects.get(pk=2)
 with transaction.atomic(): ${code}`)
+    await assertStatus(bob, 'denied')
+  })
+
+  test('Django shows no login page in the element, with LoginRequiredMiddleware', async () => {
+    const change = withSettings(
+      'MIDDLEWARE += ["django.contrib.auth.middleware.LoginRequiredMiddleware"]',
+    )
+    await assertEndOfSession(await start(FRAMEWORKS.Django, { change }), FRAMEWORKS.Django)
+  })
+
+  test('Django works for user and team 1000, with USE_THOUSAND_SEPARATOR', async () => {
+    const change = withSettings(
+      'USE_THOUSAND_SEPARATOR = True\nLOGIN_REDIRECT_URL = "/teams/1000/"',
+    )
+    const site = await start(FRAMEWORKS.Django, { change })
+    await site.query(`update auth_user set id = 1000 where id = 1; update teams_team set id = 1000 where id = 1;
+      delete from teams_membership; insert into teams_membership (team_id, user_id) values (1000, 1000)`)
+    const ann = await site.logIn('ann')
+    await add(ann, 'large ids')
+    await site.assertEqual([ann], ['large ids'])
+  })
+
+  test('Rails works in development, without a worker', async () => {
+    const { Rails } = FRAMEWORKS
+    const site = await start({
+      ...Rails,
+      env: {},
+      database: 'storage/development.sqlite3',
+      programs: (port) => Rails.programs(port).slice(0, 1),
+    })
+    const [ann, bob] = [await site.logIn('ann'), await site.logIn('bob')]
+    await add(ann, 'in development')
+    await site.assertEqual([ann, bob], ['in development'])
+    await press(ann, 'Remove bob')
     await assertStatus(bob, 'denied')
   })
 

@@ -1,5 +1,8 @@
 import { once } from 'node:events'
+import { appendFileSync } from 'node:fs'
 import { createServer } from 'node:http'
+import { join } from 'node:path'
+import { json } from 'node:stream/consumers'
 import { decodeJwt } from 'jose'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { connectBrowser } from '../../support/client/browser-client.ts'
@@ -7,21 +10,27 @@ import { BACKENDS } from './backends.ts'
 import { PATIENCE, startStack } from './stack.ts'
 
 /** A visitor with cookies, who sends the CSRF header as the element does. */
-async function visit({ origin }, { csrf }, username) {
+async function visit({ origin }, { csrf, login }, username) {
   const cookies = new Map()
+  /** Rails has it in the page, for the test's own forms. */
+  let pageToken = ''
   async function send(path, init = {}) {
     const cookie = [...cookies].map((pair) => pair.join('=')).join('; ')
-    const protection = csrf && { [csrf[1]]: decodeURIComponent(cookies.get(csrf[0])) }
+    const protection = csrf
+      ? { [csrf[1]]: decodeURIComponent(cookies.get(csrf[0])) }
+      : path !== '/token' && { 'x-csrf-token': pageToken }
     const headers = { cookie, ...protection, ...init.headers }
     const response = await fetch(origin + path, { redirect: 'manual', ...init, headers })
     for (const line of response.headers.getSetCookie())
       cookies.set(.../^([^=]+)=([^;]*)/.exec(line).slice(1))
+    pageToken =
+      /name="csrf-token" content="(.*?)"/.exec(await response.clone().text())?.[1] ?? pageToken
     return response
   }
-  await send('/login/')
+  await send(login.page)
   if (username) {
-    const body = new URLSearchParams({ username, password: username })
-    await send('/login/', { method: 'POST', body })
+    const body = new URLSearchParams({ [login.field]: login.nameOf(username), password: username })
+    await send(login.action ?? login.page, { method: 'POST', body })
     await send('/teams/1/')
   }
   const post = (body) =>
@@ -61,7 +70,7 @@ describe.each(Object.entries(BACKENDS))('the token route of %s', (_name, backend
       [[...hostile, own], [own]],
       [[own, ...many], [own]],
       // Laravel would publish these under other names.
-      [['team.1', 'private-team.1', 'laravel_database_team.1'], []],
+      [['team.1', 'private-team.1', 'laravel-database-team.1'], []],
     ]) {
       const startMs = Date.now()
       const response = await ann.post(JSON.stringify({ channels: wanted }))
@@ -115,20 +124,27 @@ describe.each(Object.entries(BACKENDS))('the token route of %s', (_name, backend
     await expect.poll(statuses, PATIENCE).toBe('denied,denied')
   })
 
-  test('repeats a recheck that a login page has answered', async () => {
+  test('sends its own time with a recheck, and repeats one that a login page has answered', async () => {
     const stack = await startStack(backend)
     const ann = await visit(stack, backend, 'ann')
-    let attempts = 0
-    const login = createServer(({ url }, response) => {
-      if (url === '/api/recheck' && ++attempts === 1)
-        response.writeHead(302, { location: '/login' })
+    const bodies = []
+    const startMs = Date.now()
+    const answer = async (request, response) => {
+      const isRecheck = request.url === '/api/recheck'
+      if (isRecheck) bodies.push(await json(request))
+      if (isRecheck && bodies.length === 1) response.writeHead(302, { location: '/login' })
       response.end('<h1>Sign in</h1>')
-    })
+    }
+    const login = createServer((request, response) => void answer(request, response))
     await stack.without('respcast', async () => {
       await once(login.listen(new URL(stack.env.RESPCAST_URL).port, '127.0.0.1'), 'listening')
       try {
         await ann.send('/teams/1/remove/2/', { method: 'POST' })
-        await expect.poll(() => attempts, PATIENCE).toBeGreaterThan(2)
+        await expect.poll(() => bodies.length, PATIENCE).toBeGreaterThan(2)
+        const beforeMs = expect.toSatisfy(
+          (ms) => Number.isInteger(ms) && ms >= startMs && ms <= Date.now(),
+        )
+        expect(bodies[0]).toEqual({ user: '2', beforeMs, live: true })
       } finally {
         login.close().closeAllConnections()
       }
@@ -136,15 +152,17 @@ describe.each(Object.entries(BACKENDS))('the token route of %s', (_name, backend
   })
 })
 
+const { Laravel } = BACKENDS
+const prefixed = (names) => names.map((each) => `laravel-database-${each}`)
+
 test.each([
   ['redis', ['private-team.1', 'presence-room.1']],
   ['log', []],
   ['null', []],
 ])("with Laravel's broadcaster %s, the token route grants %j", async (name, granted) => {
-  const backend = { ...BACKENDS.Laravel, env: { BROADCAST_CONNECTION: name } }
-  const stack = await startStack(backend)
-  const ann = await visit(stack, backend, 'ann')
-  const prefixed = (names) => names.map((each) => `laravel_database_${each}`)
+  const change = (folder) => appendFileSync(join(folder, '.env'), `BROADCAST_CONNECTION=${name}`)
+  const stack = await startStack(Laravel, { change })
+  const ann = await visit(stack, Laravel, 'ann')
   const wanted = [
     'private-team.1',
     'private-team.2',
@@ -157,5 +175,18 @@ test.each([
     presence: prefixed(granted),
     literal: true,
   })
-  await expect.poll(() => stack.web.log.includes('redis broadcaster')).toBe(name !== 'redis')
+  expect(Laravel.logOf(stack.folder).includes('redis broadcaster')).toBe(name !== 'redis')
+})
+
+test('a Laravel callback that throws denies only its channel, unless it has failed', async () => {
+  const stack = await startStack(Laravel)
+  const ann = await visit(stack, Laravel, 'ann')
+  const named = (id) =>
+    prefixed(['team', 'found', 'gate', 'abort'].map((way) => `private-${way}.${id}`))
+  const wanted = [...named(2), ...prefixed(['private-bound.9']), ...named(1)]
+  expect(decodeJwt(await ann.token(wanted)).respcast.subscribe).toEqual(named(1))
+  for (const [name, status] of Object.entries({ broken: 500, down: 503 })) {
+    const channels = prefixed(['private-team.1', `private-${name}`])
+    expect((await ann.post(JSON.stringify({ channels }))).status).toBe(status)
+  }
 })

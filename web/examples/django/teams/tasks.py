@@ -1,4 +1,5 @@
 import os
+import time
 
 import requests
 from celery import shared_task
@@ -13,7 +14,7 @@ from celery import shared_task
 def recheck(user_id):
     response = requests.post(
         os.environ["RESPCAST_URL"] + "/api/recheck",
-        json={"user": str(user_id)},
+        json={"user": str(user_id), "beforeMs": int(time.time() * 1000), "live": True},
         auth=("backend", os.environ["RESPCAST_PASSWORD"]),
         timeout=20,
     )

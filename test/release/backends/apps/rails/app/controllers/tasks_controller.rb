@@ -1,9 +1,7 @@
 class TasksController < ApplicationController
-  before_action :find_team
+  before_action { @team = Current.user.teams.find(params[:team_id]) }
 
-  def index
-    render formats: %i[turbo_stream html], layout: false
-  end
+  def index; end
 
   def create
     WorkJob.perform_later(@team.tasks.create!(title: params[:title]))

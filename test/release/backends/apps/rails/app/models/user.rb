@@ -1,4 +1,2 @@
-class User < ApplicationRecord
-  has_many :memberships
-  has_many :teams, through: :memberships
-end
+has_many :memberships
+has_many :teams, through: :memberships

@@ -1,1 +1,0 @@
-class ApplicationJob < ActiveJob::Base; end

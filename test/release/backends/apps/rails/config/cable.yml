@@ -1,4 +1,0 @@
-production:
-  adapter: redis
-  url: <%= ENV.fetch("REDIS_URL") %>
-  channel_prefix: shop

@@ -1,4 +1,0 @@
-production:
-  adapter: sqlite3
-  database: db.sqlite3
-  timeout: 10000
