@@ -124,13 +124,17 @@ describeInChromium('<respcast-channel> with htmx', (browser) => {
     })
 
     test.each([
-      ['/rows/', 1],
-      ['/moved', 2],
-    ])('follows a redirect to %s while the user is signed in', async (location, tokens) => {
+      ['the path with a slash', () => '/rows/', 1],
+      ['another path', () => '/moved', 2],
+      ['a new path each time', (count) => `/snapshot/${count}`, 2],
+    ])('follows a redirect to %s while the user is signed in', async (_name, pathOf, tokens) => {
       const site = await start()
       await site.assertRows()
-      site.routes[location] = () => fragment(site.rows)
-      site.answer = () => ({ status: 302, headers: { location } })
+      site.answer = () => {
+        const location = pathOf(site.count('/rows'))
+        site.routes[location] = () => fragment(site.rows)
+        return { status: 302, headers: { location } }
+      }
       for (const row of ['first', 'second']) {
         await site.add(row)
         await site.assertRows()
@@ -138,19 +142,62 @@ describeInChromium('<respcast-channel> with htmx', (browser) => {
       expect(site.count('/token')).toBe(tokens)
     })
 
-    test('marks only its reloads, and sends its name in no request', async () => {
+    test('follows a redirect while the token route fails', async () => {
+      const site = await start()
+      await site.assertRows()
+      await site.page.route('**/token', (route) => route.fulfill({ status: 429 }))
+      site.routes['/moved'] = () => fragment(site.rows)
+      site.answer = () => ({ status: 302, headers: { location: '/moved' } })
+      await site.add('later')
+      await site.assertRows()
+    })
+
+    test.each([
+      ['a write', 'hx-get', 'hx-post', {}],
+      ['a reload without the trigger stale', 'respcast:stale, ', '', {}],
+      ...(library === 'htmx-4'
+        ? [['a retargeted reload', '', '', { 'hx-retarget': 'respcast-channel' }]]
+        : []),
+    ])('shows the redirect of %s, and does not repeat it', async (_name, from, to, headers) => {
+      const site = await start(element(['early']).replace(from, to))
+      await site.assertStatus('live')
+      await site.page.waitForTimeout(500)
+      const before = site.count('/rows')
+      site.routes['/moved'] = () => ({ body: fragment(site.rows), headers })
+      site.answer = () => ({ status: 303, headers: { location: '/moved' } })
+      await site.add('later')
+      await site.assertRows()
+      // The replacement has the usual attributes.
+      if (swap === 'innerHTML') expect(site.count('/rows')).toBe(before + 1)
+      expect(site.printed).toEqual([])
+    })
+
+    test('sends its name in no request, and keeps the fields beside it', async () => {
       const site = await start(`<fieldset hx-post="/add" hx-trigger="click" hx-swap="none">
-        ${element([])}<input name="title" value="undefined"></fieldset>`)
+        ${element([])}<input name="title" value="undefined"><input name="team:7" value="a"></fieldset>`)
       const bodies = []
       site.routes['/add'] = async (request) => void bodies.push(await text(request))
       await site.assertRows()
       await site.page.click('input')
-      await expect.poll(() => bodies.length).toBe(1)
-      expect(bodies[0]).toMatch(library === 'htmx-4' ? /^title=undefined$/ : /^$/)
+      await expect
+        .poll(() => bodies)
+        .toEqual([library === 'htmx-4' ? 'title=undefined&team%3A7=a' : ''])
       expect(site.requests.filter(({ query }) => query)).toEqual([])
-      const marked = site.requests.filter(({ headers }) => headers['respcast-reload'])
-      expect(marked.map(({ url }) => url)).toEqual(['/rows'])
     })
+
+    if (swap === 'outerHTML')
+      test('loads a replacement that has another URL', async () => {
+        const site = await start(
+          `<button hx-get="/tab" hx-target="div">Tab</button><div>${element([])}</div>`,
+        )
+        await site.assertRows()
+        await site.assertStatus('live')
+        await site.page.waitForTimeout(200)
+        site.routes['/tab'] = () => element([]).replace('/rows', '/rows?done')
+        site.rows.push('done')
+        await site.page.click('button')
+        await site.assertRows()
+      })
 
     test('shows the last message of a burst that throttle cuts short', async () => {
       const site = await start(element([]).replace(':message', ':message throttle:0.5s'))

@@ -17,7 +17,7 @@ describeInChromium('<respcast-channel> with Turbo', (browser) => {
     attribute = 'turbo="/rows"',
     inner = '',
     head = '',
-    answer = (each) => each,
+    answer = (each, _request) => each,
   } = {}) {
     const render = () => {
       const body = `<respcast-channel name="${name}" ${attribute}>${inner}</respcast-channel>
@@ -28,7 +28,8 @@ describeInChromium('<respcast-channel> with Turbo', (browser) => {
     const site = await startSite(browser(), {
       '/': render,
       '/other': render,
-      '/rows': () => site.answer(asStream(stream('update', site.rows.map(item).join('')))),
+      '/rows': (request) =>
+        site.answer(asStream(stream('update', site.rows.map(item).join(''))), request),
     })
     site.answer = answer
     await site.open()
@@ -74,6 +75,21 @@ describeInChromium('<respcast-channel> with Turbo', (browser) => {
         accept: 'text/vnd.turbo-stream.html, text/html, application/xhtml+xml',
         'respcast-reload': 'true',
       })
+  })
+
+  test.each([
+    ['prefers HTML', (request) => request.headers.accept.includes('text/html') && '<h1>Team</h1>'],
+    ['accepts no list', (request) => request.headers.accept.includes(',') && { status: 406 }],
+    [
+      'is out of reach with the header',
+      (request) => request.headers['respcast-reload'] && request.destroy(),
+    ],
+  ])('reloads from a view that %s', async (_name, reject) => {
+    const site = await start({
+      answer: (each, request) => reject(request) || asStream(stream('update', item('loaded'))),
+    })
+    await site.page.waitForSelector('#loaded')
+    expect(site.printed.filter((line) => line.includes('Respcast'))).toEqual([])
   })
 
   test.each([{ status: 401 }, { status: 302, headers: { location: '/other' } }])(

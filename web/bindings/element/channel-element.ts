@@ -4,7 +4,7 @@ import { SubscriptionStore } from '../store/subscription-store.ts'
 import { beginInsertion, handOver, requestedAt, takeOver, tick } from './freshness.ts'
 import type { Freshness } from './freshness.ts'
 import { watchHtmxReloads } from './htmx-reloads.ts'
-import { htmxSettled } from './htmx.ts'
+import { htmxAttribute, htmxSettled } from './htmx.ts'
 import { checkSession, pageConnection, type PageConnection } from './page-connection.ts'
 import { connectToTurbo, fetchStream, isPreview, onTurboVisit } from './turbo.ts'
 import { renderStream, warnOfSender } from './turbo.ts'
@@ -76,7 +76,11 @@ export class ChannelElement extends HTMLElement {
     if (!name) throw new TypeError('<respcast-channel> needs a name')
     const { client, prefix } = pageConnection()
     if (this.hasAttribute('turbo')) signal.addEventListener('abort', connectToTurbo(this))
-    const inherited = takeOver(name, htmlAt)
+    const inherited = takeOver(
+      name,
+      htmlAt,
+      this.getAttribute('turbo') ?? htmxAttribute(this, 'get'),
+    )
     const freshness = (this.#freshness = inherited ?? { changedAt: tick(), reloadedAt: undefined })
     /** The next call of `onStale` is that of a subscription without a gap. */
     let isContinued = inherited !== undefined
@@ -129,6 +133,7 @@ export class ChannelElement extends HTMLElement {
     if (signal.aborted) return
     // htmx would queue this reload, and drop it if the running one replaces the element.
     if (!this.#isReloading()) this.#freshness.reloadedAt = href
+    this.#freshness.skipped = undefined
     if (stream !== undefined) this.#stream(stream, startAt)
     this.#dispatch('stale')
   }

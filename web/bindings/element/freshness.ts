@@ -10,6 +10,8 @@ export interface Freshness {
   changedAt: number
   /** The page's URL at the last reload, unless a message has come since. */
   reloadedAt: string | undefined
+  /** The element's reload URL, if it has skipped that reload. It counts as reloaded only for a replacement with the same URL. */
+  skipped?: string | undefined
 }
 
 let lastTick = 0
@@ -55,12 +57,18 @@ export function handOver(name: string, freshness: Freshness): void {
   replaced.set(name, [...(replaced.get(name) ?? []), freshness])
 }
 
-/** @param htmlAt When the new element's HTML was requested. @returns Undefined if it replaces no live element. */
-export function takeOver(name: string, htmlAt: number): Freshness | undefined {
+/**
+ * @param htmlAt When the new element's HTML was requested.
+ * @param source The new element's reload URL.
+ * @returns Undefined if it replaces no live element.
+ */
+export function takeOver(name: string, htmlAt: number, source: string): Freshness | undefined {
   const earlier = replaced.get(name)
   if (!earlier) return undefined
   const { href } = location
   const changedAt = Math.max(...earlier.map((each) => each.changedAt))
-  const isCurrent = htmlAt > changedAt && earlier.some(({ reloadedAt }) => reloadedAt === href)
-  return { changedAt, reloadedAt: isCurrent ? href : undefined }
+  const isCurrent =
+    htmlAt > changedAt &&
+    earlier.some(({ reloadedAt, skipped = source }) => reloadedAt === href && skipped === source)
+  return { changedAt, reloadedAt: isCurrent ? href : undefined, skipped: source }
 }

@@ -1,7 +1,6 @@
 import { repeatDelayMs } from '../../client/subscription/loads.ts'
-import { onHtmxHeaders, onHtmxRequest, throttleMsOf } from './htmx.ts'
+import { htmxAttribute, onHtmxRequest, throttleMsOf } from './htmx.ts'
 import { checkSession } from './page-connection.ts'
-import { reloadHeader } from './reload-header.ts'
 
 interface ReloadParts {
   readonly element: Element
@@ -14,7 +13,7 @@ interface ReloadParts {
   readonly signal: AbortSignal
 }
 
-/** The paths to which reloads were redirected although the user was signed in. */
+/** The paths whose reloads were redirected although the user was signed in. */
 const regularRedirects = new Set<string>()
 
 /**
@@ -56,7 +55,7 @@ export function watchHtmxReloads(parts: ReloadParts): () => boolean {
     'start',
     ({ id, source, trigger, isWrite }) => {
       // The event of an inner element counts too, because that one may be gone by the end.
-      if (isOwn(trigger) || (source === element && isOfElement(trigger))) {
+      if (isOwn(trigger) || (source === element && trigger?.type.startsWith('respcast:'))) {
         clearTimeout(timer)
         reloads.add(id)
         for (const write of writes.keys()) writes.set(write, true)
@@ -75,14 +74,21 @@ export function watchHtmxReloads(parts: ReloadParts): () => boolean {
 
   onHtmxRequest(
     'swap',
-    ({ id, target, redirectedTo }, event) => {
-      if (!redirectedTo || regularRedirects.has(redirectedTo)) return
-      if (!reloads.has(id) || !element.contains(target ?? null)) return
-      event.preventDefault()
-      outdated()
-      void checkSession().then((isSignedIn) => {
-        if (isSignedIn) regularRedirects.add(redirectedTo)
-        if (!signal.aborted) againIn(isSignedIn ? 0 : repeatDelayMs(repeats++, Math.random))
+    ({ id, target, isWrite, redirectedFrom }, event) => {
+      if (!redirectedFrom || regularRedirects.has(redirectedFrom) || !reloads.has(id)) return
+      // Only a response that can be requested again is dropped.
+      const isDropped =
+        !isWrite &&
+        element.contains(target ?? null) &&
+        htmxAttribute(element, 'trigger').includes('respcast:stale')
+      if (isDropped) {
+        event.preventDefault()
+        outdated()
+      }
+      void checkSession().then((isOnline) => {
+        if (isOnline) regularRedirects.add(redirectedFrom)
+        if (isDropped && !signal.aborted)
+          againIn(isOnline ? 0 : repeatDelayMs(repeats++, Math.random))
       })
     },
     signal,
@@ -110,17 +116,6 @@ export function watchHtmxReloads(parts: ReloadParts): () => boolean {
     signal,
   )
   return () => reloads.size > 0
-}
-
-/** Adds the {@link reloadHeader} to the requests that any element's events trigger. */
-export function markHtmxReloads(): void {
-  onHtmxHeaders((headers, { trigger, url }) => {
-    if (isOfElement(trigger)) Object.assign(headers, reloadHeader(url))
-  })
-}
-
-function isOfElement(event: Event | undefined): boolean {
-  return event instanceof Event && event.type.startsWith('respcast:')
 }
 
 function isTemporary(status: number): boolean {

@@ -4,24 +4,22 @@ import { sleep } from '../../../shared/base/clock.ts'
 
 type Headers = Record<string, string>
 
-/** A request of htmx 2. It is the whole `detail` before the request starts. */
-interface RequestConfig {
-  readonly elt: Element
-  readonly triggeringEvent?: Event
-  readonly verb: string
-  readonly path: string
-}
-
 /** The parts of an event's `detail` that are used here. htmx 4 has only `ctx`. */
-interface Detail extends Partial<RequestConfig> {
+interface Detail {
   readonly headers?: Headers
   readonly xhr?: XMLHttpRequest
   readonly target?: Element
-  readonly requestConfig?: RequestConfig
+  readonly requestConfig?: {
+    readonly elt: Element
+    readonly triggeringEvent?: Event
+    readonly verb: string
+    readonly path: string
+  }
   readonly ctx?: {
     readonly sourceElement: Element
     readonly sourceEvent?: Event
-    readonly target?: Element
+    /** A selector after `HX-Retarget`. */
+    readonly target?: Element | string
     /** Absent if the page has called `htmx.swap` itself. */
     readonly request?: {
       readonly headers: Headers
@@ -45,8 +43,8 @@ export interface HtmxRequest {
   readonly isWrite: boolean
   /** 0 without a response. */
   readonly status: number
-  /** The path of the response, if a redirect has done more than add a slash. */
-  readonly redirectedTo: string | undefined
+  /** The requested path, if a redirect has done more than add a slash to it. */
+  readonly redirectedFrom: string | undefined
 }
 
 const EVENTS = {
@@ -75,10 +73,8 @@ function listen(
 }
 
 /** Passes the headers of each request before it is sent. */
-export function onHtmxHeaders(listener: (headers: Headers, request: HtmxRequest) => void): void {
-  listen('config', ({ detail }) =>
-    listener(detail.ctx?.request?.headers ?? detail.headers ?? {}, requestOf(detail)),
-  )
+export function onHtmxHeaders(listener: (headers: Headers) => void): void {
+  listen('config', ({ detail }) => listener(detail.ctx?.request?.headers ?? detail.headers ?? {}))
 }
 
 /** htmx 4 takes each custom element with a `name` for a form control, and would send it with the value `undefined`. */
@@ -86,10 +82,13 @@ export function omitFromHtmxParameters(tag: string): void {
   listen('config', ({ detail }) => {
     const body = detail.ctx?.request?.body
     if (!(body instanceof FormData)) return
-    for (const [name, value] of [...body]) {
-      if (value === 'undefined' && document.querySelector(`${tag}[name="${CSS.escape(name)}"]`))
-        body.delete(name)
-    }
+    const names = new Set(
+      [...document.querySelectorAll(tag)].map((each) => each.getAttribute('name')),
+    )
+    const fields = [...body]
+    for (const [name] of fields) body.delete(name)
+    for (const [name, value] of fields)
+      if (value !== 'undefined' || !names.has(name)) body.append(name, value)
   })
 }
 
@@ -103,18 +102,19 @@ export function onHtmxRequest(
 }
 
 function requestOf(detail: Detail): HtmxRequest {
-  const { ctx, requestConfig = detail, xhr } = detail
-  const url = ctx?.request?.action ?? requestConfig.path ?? ''
+  const { ctx, requestConfig, xhr } = detail
+  const url = ctx?.request?.action ?? requestConfig?.path ?? ''
+  const target = ctx?.target ?? detail.target
   const answered = ctx?.response?.raw?.url ?? xhr?.responseURL
   return {
     id: ctx ?? xhr ?? detail,
-    source: ctx?.sourceElement ?? requestConfig.elt,
-    target: ctx?.target ?? detail.target,
-    trigger: ctx?.sourceEvent ?? requestConfig.triggeringEvent,
+    source: ctx?.sourceElement ?? requestConfig?.elt,
+    target: target instanceof Element ? target : undefined,
+    trigger: ctx?.sourceEvent ?? requestConfig?.triggeringEvent,
     url,
-    isWrite: (ctx?.request?.method ?? requestConfig.verb)?.toLowerCase() !== 'get',
+    isWrite: (ctx?.request?.method ?? requestConfig?.verb)?.toLowerCase() !== 'get',
     status: ctx?.response?.status ?? xhr?.status ?? 0,
-    redirectedTo: answered && pathOf(answered) !== pathOf(url) ? pathOf(answered) : undefined,
+    redirectedFrom: answered && pathOf(answered) !== pathOf(url) ? pathOf(url) : undefined,
   }
 }
 
@@ -122,10 +122,15 @@ function pathOf(url: string): string {
   return new URL(url, document.baseURI).pathname.replace(/\/?$/, '/')
 }
 
+/** An element's attribute `hx-<name>`, or an empty string. */
+export function htmxAttribute(element: Element, name: 'get' | 'trigger'): string {
+  return element.getAttribute(`hx-${name}`) ?? element.getAttribute(`data-hx-${name}`) ?? ''
+}
+
 /** The interval of `throttle` in an element's triggers, or 0. */
 export function throttleMsOf(element: Element): number {
-  const triggers = element.getAttribute('hx-trigger') ?? element.getAttribute('data-hx-trigger')
-  const [, amount = 0, unit] = /\bthrottle:([\d.]+)(s|m\b)?/.exec(triggers ?? '') ?? []
+  const [, amount = 0, unit] =
+    /\bthrottle:([\d.]+)(s|m\b)?/.exec(htmxAttribute(element, 'trigger')) ?? []
   return Number(amount) * (unit === 's' ? 1000 : unit === 'm' ? 60_000 : 1)
 }
 

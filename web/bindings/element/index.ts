@@ -2,7 +2,6 @@
 
 import { ChannelElement } from './channel-element.ts'
 import { watchInsertions } from './freshness.ts'
-import { markHtmxReloads } from './htmx-reloads.ts'
 import { omitFromHtmxParameters } from './htmx.ts'
 import { addSocketIdToRequests } from './socket-id.ts'
 
@@ -11,6 +10,5 @@ if (!customElements.get('respcast-channel')) {
   customElements.define('respcast-channel', ChannelElement)
   addSocketIdToRequests()
   omitFromHtmxParameters('respcast-channel')
-  markHtmxReloads()
   watchInsertions()
 }

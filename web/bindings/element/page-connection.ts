@@ -45,15 +45,11 @@ export function pageConnection(): PageConnection {
   return { client: session.client, prefix }
 }
 
-/** Asks the token route whether the user is still signed in. If not, all elements become `denied`. */
+/** Asks the token route whether the user is still signed in. If not, all elements become `denied`. @returns Whether the page is online. */
 export async function checkSession(): Promise<boolean> {
-  try {
-    await session?.client.refreshToken()
-    return true
-  } catch {
-    // The session has printed the cause.
-    return false
-  }
+  // The session prints the cause.
+  await session?.client.refreshToken().catch(() => undefined)
+  return session?.client.state.status === 'online'
 }
 
 function cookie(name: string): string | undefined {

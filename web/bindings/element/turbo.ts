@@ -1,7 +1,5 @@
 // Adapts to Turbo 7 and 8.
 
-import { reloadHeader } from './reload-header.ts'
-
 const STREAM_TYPE = 'text/vnd.turbo-stream.html'
 
 const VISIT_EVENTS = {
@@ -81,16 +79,24 @@ export function warnOfSender(channel: string, sender: string): void {
  * @throws If the response is no stream, such as a login page.
  */
 export async function fetchStream(url: string, rejected: () => unknown): Promise<string> {
-  const headers = {
+  const get = (headers: Record<string, string>) => fetch(url, { headers, cache: 'no-store' })
+  const first = await get({
     // As Turbo sends it. Rails looks for a stream's partials only in the formats that are listed here.
     accept: `${STREAM_TYPE}, text/html, application/xhtml+xml`,
-    ...reloadHeader(url),
-  }
-  const response = await fetch(url, { headers, cache: 'no-store' })
+    // Another origin would have to allow the header.
+    ...(new URL(url, document.baseURI).origin === origin && { 'respcast-reload': 'true' }),
+  }).catch(() => undefined)
+  // A view may prefer HTML whenever it is accepted, or redirect to an origin that rejects the header.
+  const isUsable = first && (first.ok ? isStream(first) : first.status !== 406)
+  const response = isUsable ? first : await get({ accept: STREAM_TYPE })
+  if (isStream(response)) return response.text()
   const type = response.headers.get('content-type')
-  if (response.ok && type?.startsWith(STREAM_TYPE)) return response.text()
   if (response.redirected || [401, 403].includes(response.status)) rejected()
   throw new Error(`GET ${url} answered ${response.status} with ${type}, expected ${STREAM_TYPE}`)
+}
+
+function isStream({ ok, headers }: Response): boolean {
+  return ok && headers.get('content-type')?.startsWith(STREAM_TYPE) === true
 }
 
 /** Passes the headers of each request before it is sent. */
