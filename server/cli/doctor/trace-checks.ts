@@ -135,11 +135,11 @@ async function checkBroadcast(
 
 function mismatch(seen: ReadonlyMap<string, Explained>, wanted: readonly string[]): Finding {
   const published = `messages were published to ${quoted([...seen.keys()])}`
-  const otherwise = `If they are not your application's: ${NOT_PUBLISHED}`
+  const otherwise = `If another application published them, yours has sent nothing. ${NOT_PUBLISHED}`
   if (wanted.length > 0)
     return failed(
       `${published}, but the page subscribes to ${quoted(wanted)}`,
-      `The names must be equal. Compare data-prefix with the application's prefix: channel_prefix in Rails, REDIS_PREFIX in Laravel. ${otherwise}`,
+      `The names must be equal. Compare data-prefix with the application's prefix: channel_prefix in Rails, REDIS_PREFIX in Laravel. Turbo must broadcast to the plain name, not to a record. ${otherwise}`,
     )
   return [...seen.values()].every(({ isOutsideCeiling }) => isOutsideCeiling)
     ? failed(

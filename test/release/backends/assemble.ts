@@ -9,7 +9,6 @@ const PLACES = [
   [/application\.html\.erb$/, /^ *<\/head>/m],
   [/(?<!seeds)\.rb$/, /^end\s*$(?![^])/m],
   [/AppServiceProvider\.php$/, /(?<=function boot\(\): void\s+\{\n)/],
-  [/bootstrap\/app\.php$/, /(?<=withMiddleware\(.*\{\n)/],
 ]
 
 /** Replaces a text that must be there. */

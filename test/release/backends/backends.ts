@@ -149,8 +149,9 @@ with transaction.atomic():
       appendFileSync(join(folder, '.env'), 'CACHE_STORE=redis\nREDIS_CACHE_DB=0\n'),
     logOf: (folder) =>
       readFileSync(join(folder, 'storage/logs/laravel.log'), { encoding: 'utf8', flag: 'a+' }),
-    programs: (port) => [
-      ['php', 'artisan', 'serve', `--port=${port}`],
+    // Only with `--no-reload` does its server get the variables that shift the clock.
+    programs: (port, isSkewed) => [
+      ['php', 'artisan', 'serve', `--port=${port}`, ...(isSkewed ? ['--no-reload'] : [])],
       ['php', 'artisan', 'queue:work', '--sleep=0.2'],
     ],
     script: (code) => ['php', 'artisan', 'tinker', '--execute', code],

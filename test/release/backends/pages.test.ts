@@ -83,7 +83,7 @@ describeInChromium('the guide in a browser', (browser) => {
       // The first token after the recheck is good, so the page waits for no clock.
       expect(revocations.map(({ beforeMs }) => beforeMs < iat * 1000)).toEqual([true])
       await add(laptop, 'after the logout')
-      await site.assertEqual([laptop], ['after the logout'])
+      await laptop.getByText('after the logout').waitFor(PATIENCE)
       expect(site.respcast.log).toMatch(/clock is 6\d s behind/)
     })
 

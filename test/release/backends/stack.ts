@@ -117,7 +117,7 @@ export async function startStack(backend, options = {}) {
     ...(await shiftedClock(skewSeconds)),
   }
   const [web] = backend
-    .programs(appPort)
+    .programs(appPort, skewSeconds !== 0)
     .map((command) => start(command, folder, appEnv, backend.hasChildren))
   startNginx(port, respcastPort, appPort)
   const isReady = () =>
