@@ -32,6 +32,26 @@ describeInChromium('<respcast-channel> with htmx', (browser) => {
     expect([loads(), sockets.length]).toEqual(['1112111112', 1])
   })
 
+  test.each(['htmx-2', 'htmx-4'])(
+    'with %s, loads a replacement that has another URL',
+    async (library) => {
+      const element = (tab, rows) => `<respcast-channel name="team:7" hx-get="/rows?${tab}"
+      hx-swap="outerHTML" hx-trigger="respcast:stale, respcast:message">${list(rows)}</respcast-channel>`
+      const body = `<button hx-get="/tab" hx-target="div">Done</button><div>${element('open', [])}</div>`
+      const site = await startSite(browser(), {
+        '/': () => pageWith(body, { libraries: [library] }),
+        '/tab': () => element('done', []),
+        '/rows': ({ url }) => element(url.split('?')[1], [url.split('?')[1]]),
+      })
+      await site.open()
+      await site.page.waitForSelector('[status=live] li:text("open")')
+      await site.page.click('button')
+      await site.page.waitForSelector('[status=live] li:text("done")')
+      await site.page.waitForTimeout(500)
+      expect(site.count('/rows')).toBe(2)
+    },
+  )
+
   describe.each([
     ['htmx-2', 'innerHTML'],
     ['htmx-2', 'outerHTML'],
@@ -184,20 +204,6 @@ describeInChromium('<respcast-channel> with htmx', (browser) => {
         .toEqual([library === 'htmx-4' ? 'title=undefined&team%3A7=a' : ''])
       expect(site.requests.filter(({ query }) => query)).toEqual([])
     })
-
-    if (swap === 'outerHTML')
-      test('loads a replacement that has another URL', async () => {
-        const site = await start(
-          `<button hx-get="/tab" hx-target="div">Tab</button><div>${element([])}</div>`,
-        )
-        await site.assertRows()
-        await site.assertStatus('live')
-        await site.page.waitForTimeout(200)
-        site.routes['/tab'] = () => element([]).replace('/rows', '/rows?done')
-        site.rows.push('done')
-        await site.page.click('button')
-        await site.assertRows()
-      })
 
     test('shows the last message of a burst that throttle cuts short', async () => {
       const site = await start(element([]).replace(':message', ':message throttle:0.5s'))
