@@ -268,12 +268,16 @@ export class Connection {
 
   /**
    * Reserves the next position for a command that is still growing, on a connection that is up. `send` is called before any other command
-   * is added, and at the latest at the end of this event-loop iteration.
+   * is added, and at the latest by {@link release}.
    */
   defer(send: () => void): void {
     this.#sendDeferred()
     this.#deferred = send
-    this.#flushSoon()
+  }
+
+  /** Sends the deferred command at the end of this event-loop iteration. */
+  release(): void {
+    if (this.#deferred) this.#flushSoon()
   }
 
   #sendDeferred(): void {

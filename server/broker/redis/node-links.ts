@@ -71,7 +71,7 @@ export class NodeLinks implements NodeConnections {
         host.noteInfo(node, info)
         liveness.commandUp()
         this.subscriber.connection.hurry()
-        publishing.readSettings()
+        publishing.commandUp()
         this.hazards.start()
       },
       down: () => {

@@ -10,6 +10,7 @@ import { Flights } from './flights.ts'
 import type { Liveness } from './liveness.ts'
 import type { NodeConnections, NodeHost } from './node-host.ts'
 import { OnceBatch, type OnceMessage } from './once-batch.ts'
+import { OncePace } from './once-pace.ts'
 import { PUBLISH_ONCE } from './once-script.ts'
 import { ABORTED, answerToRejection } from './rejections.ts'
 import { LOWEST_SIZE_LIMIT, readSizeLimit, SIZE_SETTINGS, type SizeLimit } from './size-limit.ts'
@@ -41,6 +42,7 @@ export class Publishing {
   #nowMs: number | undefined
   /** The publishes with ids that no other command has followed yet. */
   #batch: OnceBatch | undefined
+  #pace = new OncePace()
   /** The advice that the log has. */
   #advice: string | undefined
   /** Undefined unless the node allows CONFIG GET. */
@@ -107,21 +109,30 @@ export class Publishing {
 
   #openBatch({ once, key, maxIds, keptIds, moved }: OnceCall): OnceBatch {
     const { command } = this.#node
+    const { clock } = this.#host
     const batch = new OnceBatch(once, maxIds, keptIds)
     const answerTo = (line: string): PublishAnswer => {
       if (isMoved(line)) moved(line)
       return isMissingScript(line) ? NOT_PUBLISHED : this.#refusalOf(line)
     }
-    const reply: Reply = {
-      answered: (value) => batch.settle(value, answerTo),
-      lost: (wasSent) => batch.fail(this.#lost(batch.bytes, wasSent)),
-    }
+    const pace = this.#pace
     command.defer(() => {
       this.#batch = undefined
+      const sentMs = clock.monotonicMs()
+      const reply: Reply = {
+        answered: (value) => {
+          pace.answered(clock.monotonicMs() - sentMs)
+          command.release()
+          batch.settle(value, answerTo)
+        },
+        lost: (wasSent) => batch.fail(this.#lost(batch.bytes, wasSent)),
+      }
+      pace.sent()
       // After NOSCRIPT, the rest of the request could overtake it.
       if (batch.hasMore) command.reload(PUBLISH_ONCE)
       command.evaluate(reply, PUBLISH_ONCE, [key], batch.args)
     })
+    if (!pace.shouldWait) command.release()
     return (this.#batch = batch)
   }
 
@@ -219,8 +230,14 @@ export class Publishing {
     if (isAny) this.#liveness.beaconSoon()
   }
 
+  /** The command connection is up, perhaps to another node. */
+  commandUp(): void {
+    this.#pace = new OncePace()
+    this.#readSettings()
+  }
+
   /** Reads the settings that cost gateways their links. The user of the gateway need not be allowed to. */
-  readSettings(): void {
+  #readSettings(): void {
     const take = (value: RespValue): void => {
       this.#sizeLimit = readSizeLimit(value)
       const advice = adviceOnOutputLimit(value)
@@ -348,7 +365,7 @@ export class Publishing {
       limit: bytes,
     }))
     // The limit may have been raised since it was read.
-    this.readSettings()
+    this.#readSettings()
     return `ERR not published: the upstream accepts messages of up to ${bytes} bytes`
   }
 

@@ -684,7 +684,7 @@ describe('While subscribers have a full backlog', () => {
 })
 
 describe('A deferred command', () => {
-  test('keeps its position, and leaves in the same event-loop iteration', () => {
+  test('keeps its position, and leaves with the next command', () => {
     const { network, link, up } = linkOn()
     const socket = up()
     socket.take()
@@ -697,6 +697,19 @@ describe('A deferred command', () => {
     defer('D')
     network.turn.endOne()
     expect(socket.take().map(([name]) => name)).toEqual(['A', 'PING', 'B', 'PUBLISH', 'C', 'D'])
+  })
+
+  test('waits until it is released', () => {
+    const { network, link, up } = linkOn()
+    const socket = up()
+    socket.take()
+    network.turn.end()
+    link.defer(() => link.send(['A']))
+    network.turn.end()
+    expect(socket.take()).toEqual([])
+    link.release()
+    network.turn.endOne()
+    expect(socket.take()).toEqual([['A']])
   })
 
   test('is lost as not sent when the connection ends', () => {
