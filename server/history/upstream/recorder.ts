@@ -24,7 +24,7 @@ const ANSWER_MS = 3_000
 /** The wait before the next mark after a failed attempt. */
 const RETRY_MS = 100
 /** The longest pause between reads. Followers wait for a writer's, while a standby's only delays a takeover. */
-const WRITER_PAUSE_MS = 3
+const WRITER_PAUSE_MS = 1
 const STANDBY_PAUSE_MS = 20
 /** A recorder that holds this much unwritten drops it and joins again. */
 const MAX_UNWRITTEN_BYTES = 64 * 1_048_576

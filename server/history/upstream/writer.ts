@@ -8,8 +8,6 @@ import { MESSAGE_ARGUMENTS, AppendQueue, type Heard } from './append-queue.ts'
 /** Limits of one call, which keep the script short. */
 const BATCH_MESSAGES = 128
 const BATCH_BYTES = 524_288
-/** Calls that are not full are this far apart, because a call costs the upstream as much as several messages. */
-const CALL_GAP_MS = 1
 const MAX_CALLS_IN_FLIGHT = 16
 
 /** A standby reads the head so often while it holds messages, and more rarely after an error. */
@@ -57,7 +55,6 @@ export class Writer {
   #head = 0
   #headMovedMs: number
   #calls = 0
-  #calledMs = -Infinity
   #rejectedSinceMs: number | undefined
   #isFlushDue = false
   #isSweeping = false
@@ -123,13 +120,10 @@ export class Writer {
   #flushSoon(): void {
     if (this.#isFlushDue) return
     this.#isFlushDue = true
-    const { clock, atEndOfTurn } = this.#parts
-    const flush = (): void => {
+    this.#parts.atEndOfTurn(() => {
       this.#isFlushDue = false
       this.#flush()
-    }
-    if (clock.monotonicMs() - this.#calledMs >= CALL_GAP_MS) atEndOfTurn(flush)
-    else clock.after(CALL_GAP_MS, flush)
+    })
   }
 
   #flush(): void {
@@ -138,7 +132,6 @@ export class Writer {
       const args = this.#queue.batch(from - this.#first, BATCH_MESSAGES, BATCH_BYTES)
       if (args.length === 0) return
       this.#sent = from + args.length / MESSAGE_ARGUMENTS - 1
-      this.#calledMs = this.#parts.clock.monotonicMs()
       this.#append(from, args)
     }
   }
