@@ -23,7 +23,7 @@ for at = 1, #index, 2 do
 end
 return lines`
 
-const COMMITS = { '0.2.0': '975b9151', '0.4.0': '47f8fe20' }
+const COMMITS = { '0.2.0': '975b9151', '0.4.0': '47f8fe20', '0.5.0': '6c552b1b' }
 const CURRENT = { APPEND, READ, SWEEP }
 const releases = {}
 

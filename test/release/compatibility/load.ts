@@ -49,10 +49,13 @@ export class Backend {
   readonly revoked: string[] = []
   /** Error replies, and revocations that a gateway did not confirm. */
   readonly errors: string[] = []
+  readonly #hasIds: boolean
   #isRunning = false
   #loops: Promise<unknown> = Promise.resolve()
 
-  constructor() {
+  /** @param hasIds It publishes with ids, and repeats an earlier message after each new one. */
+  constructor(hasIds: boolean) {
+    this.#hasIds = hasIds
     onTestFinished(() => void (this.#isRunning = false))
   }
 
@@ -88,9 +91,23 @@ export class Backend {
   }
 
   async #publish(server: Server): Promise<void> {
-    const payload = `${this.published.length}`
-    this.published.push(payload)
-    const reply = await server.ask('PUBLISH', ROOM, payload)
+    const number = this.published.length
+    this.published.push(`${number}`)
+    const commands = this.#hasIds
+      ? [number, number >> 1].map((each) => ['XPUBLISH', `id-${each}`, ROOM, `${each}`])
+      : [['PUBLISH', ROOM, `${number}`]]
+    for (const command of commands) await this.#send(server, command)
+  }
+
+  /** Publishes every message again, which must deliver none. */
+  async repeatAll(server: Server): Promise<void> {
+    for (const payload of this.#hasIds ? this.published : [])
+      await this.#send(server, ['XPUBLISH', `id-${payload}`, ROOM, payload])
+    await this.#publish(server)
+  }
+
+  async #send(server: Server, command: readonly string[]): Promise<void> {
+    const reply = await server.ask(...command)
     if (typeof reply === 'string') this.errors.push(reply)
   }
 

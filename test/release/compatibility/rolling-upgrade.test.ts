@@ -192,9 +192,14 @@ async function expectCooperation(a: Gateway, b: Gateway, phase: string): Promise
   expect(await sharedState(a)).toEqual(await sharedState(b))
 }
 
-for (const { name, commit, hasHistory, hasApi, hasRecheckChannel } of releases().filter(
-  ({ hasGateways }) => hasGateways,
-)) {
+for (const {
+  name,
+  commit,
+  hasHistory,
+  hasApi,
+  hasRecheckChannel,
+  hasPublishIds,
+} of releases().filter(({ hasGateways }) => hasGateways)) {
   describe(`an upgrade from ${name}`, () => {
     const oldRoot = folderWith({}, afterAll)
     beforeAll(() => buildServer(commit, oldRoot))
@@ -394,7 +399,7 @@ for (const { name, commit, hasHistory, hasApi, hasRecheckChannel } of releases()
         await new Member('ann').connect(a.gateway.server),
         await new Member('bob').connect(b.gateway.server),
       ]
-      const backend = new Backend()
+      const backend = new Backend(hasPublishIds)
 
       /** Restarts both gateways in turn. @returns The backend's errors. */
       const roll = async (phase: string, root: string, waitMs: number): Promise<string[]> => {
@@ -417,6 +422,7 @@ for (const { name, commit, hasHistory, hasApi, hasRecheckChannel } of releases()
           await banned.connection?.raw.closed
           await backend.stop()
         }
+        await backend.repeatAll(b.gateway.server)
         for (const member of members) {
           await expect.poll(() => member.events, PATIENCE).toEqual(backend.published)
           await expect.poll(() => member.sees, PATIENCE).toEqual(['jwt:ann', 'jwt:bob'])
