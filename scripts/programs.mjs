@@ -45,6 +45,11 @@ export const PROGRAMS = {
       file: 'test/bench/fleet/run.ts',
     },
     {
+      name: 'capacity',
+      summary: "each Cluster primary's CPU by kind of work, and the sizing table",
+      file: 'test/bench/capacity/run.ts',
+    },
+    {
       name: 'storm',
       summary: '10,000 clients that reconnect at once',
       file: 'test/bench/storm/run.ts',

@@ -63,7 +63,7 @@ export async function startRespcast(
       'ws-max-subscriptions 0',
       'ws-max-payload 8mb',
       'client-output-buffer-limit websocket 64mb 0 0',
-      'user role:bench off allchannels +subscribe +psubscribe +publish',
+      'user role:bench off allchannels +subscribe +psubscribe +publish +@stream +presence',
       ...ISSUER_DIRECTIVES,
       ...(upstreamPort === 0 ? [] : [`upstream redis://127.0.0.1:${upstreamPort}`]),
       ...directives,

@@ -26,7 +26,6 @@ export interface Cluster extends Topology {
 const SETTLE_MS = 60_000
 
 const MASTERS = 3
-const NODES = 6
 
 /** A node's own map of the masters: ranges of slots by port. */
 async function slotMap(node: Node): Promise<(readonly [from: number, to: number, port: number])[]> {
@@ -42,10 +41,16 @@ async function idOf(node: Node): Promise<string> {
   return textOf(await node.ask('CLUSTER', 'MYID'))
 }
 
-export async function startCluster(options: NodeOptions = {}): Promise<Cluster> {
+export interface ClusterOptions extends NodeOptions {
+  /** True by default. */
+  readonly hasReplicas?: boolean
+}
+
+export async function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
+  const { hasReplicas = true } = options
   const busPorts: number[] = []
   const starts: Promise<Node>[] = []
-  for (let at = 0; at < NODES; at++) {
+  for (let at = 0; at < (hasReplicas ? 2 : 1) * MASTERS; at++) {
     const busPort = await freePort()
     busPorts.push(busPort)
     const directives = [
@@ -164,9 +169,9 @@ export async function startCluster(options: NodeOptions = {}): Promise<Cluster> 
           for (const node of living()) {
             const info = textOf(await node.ask('CLUSTER', 'INFO'))
             if (!info.includes('cluster_state:ok')) return false
-            if (!info.includes(`cluster_known_nodes:${NODES}`)) return false
+            if (!info.includes(`cluster_known_nodes:${nodes.length}`)) return false
           }
-          for (const master of await cluster.masters()) {
+          for (const master of hasReplicas ? await cluster.masters() : []) {
             const [, , replicas] = (await master.ask('ROLE')) as readonly RespValue[]
             if ((replicas as readonly RespValue[]).length === 0) return false
           }
@@ -188,7 +193,7 @@ export async function startCluster(options: NodeOptions = {}): Promise<Cluster> 
 }
 
 /** Starts a cluster that fails over only on request, so that a stalled process does not take it down. */
-export async function startStableCluster(options: NodeOptions = {}): Promise<Cluster> {
+export async function startStableCluster(options: ClusterOptions = {}): Promise<Cluster> {
   // Nodes otherwise ping at half the node timeout.
   const pings = isRedis70(options.program) ? [] : ['--cluster-ping-interval', '500']
   const directives = [...pings, ...(options.directives ?? [])]
