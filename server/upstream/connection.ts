@@ -251,6 +251,8 @@ export class Connection {
     this.#loaded.add(script)
     const answered = (value: RespValue): void => {
       if (isError(value)) {
+        // A waiting call must not load the script again, or it would overtake the retry of this one.
+        this.#sendDeferred()
         if (isMissingScript(value.message)) this.#loaded.clear()
         // It may have been rejected before the node kept its text.
         else if (!isLoaded) this.#loaded.delete(script)

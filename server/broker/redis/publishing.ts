@@ -121,7 +121,7 @@ export class Publishing {
       const sentMs = clock.monotonicMs()
       const reply: Reply = {
         answered: (value) => {
-          pace.answered(clock.monotonicMs() - sentMs)
+          pace.answered(sentMs, clock.monotonicMs())
           command.release()
           batch.settle(value, answerTo)
         },

@@ -27,7 +27,7 @@ function bed(roundTrips) {
     while (node.execute(node.command));
     node.deliver(node.command)
     network.turn.end()
-    return commands.map((words) => [...new Set(words)].join('').replace('x', ''))
+    return commands.map((words) => [...new Set(words)].join('').replace('x', '')).filter(Boolean)
   }
   for (const ms of roundTrips) {
     if (ms === 'reconnect') {
@@ -46,10 +46,11 @@ function bed(roundTrips) {
 test.each([
   ['a new connection', [], [['a', 'b', 'c'], []]],
   ['a near node', [0, 1], [['a', 'b', 'c'], []]],
-  ['a distant node', [50, 80], [['a', 'b', 'c'], []]],
+  ['a distant node', [50, 70], [['a', 'b', 'c'], []]],
   ['a busy node', [0, 5], [['a'], ['bc']]],
   ['a busy, distant node', [50, 120], [['a'], ['bc']]],
   ['a node that has recovered', [0, 5, 1], [['a', 'b', 'c'], []]],
+  ['a node whose route got longer', [0, ...Array(13).fill(800)], [['a', 'b', 'c'], []]],
   ['a more distant node after a failover', [0, 'reconnect', 5], [['a', 'b', 'c'], []]],
 ])('%s, after round trips of %j ms, gets ids as %j', (_, roundTrips, calls) => {
   const { publish, answer, answers } = bed(roundTrips)
@@ -64,6 +65,24 @@ test('a waiting batch leaves before any other command', () => {
   gateway.publish('p', 'x')
   gateway.network.turn.end()
   expect(answer()).toEqual(['a', 'b', 'p'])
+})
+
+test('a waiting batch does not overtake a call that gets NOSCRIPT', () => {
+  const { gateway, publish, answers } = bed([0, 5])
+  const { node, network } = gateway
+  publish('a', 'b')
+  const names = []
+  node.refuse = ([name]) => {
+    names.push(name)
+    return name === 'EVALSHA' ? 'NOSCRIPT No matching script' : undefined
+  }
+  for (let call = 0; call < 2; call++) {
+    node.execute(node.command)
+    node.deliver(node.command)
+    network.turn.end()
+  }
+  expect(names).toEqual(['EVALSHA', 'EVALSHA'])
+  expect(answers).toEqual([NOT_PUBLISHED, NOT_PUBLISHED])
 })
 
 test('a waiting batch is known not to be published when the connection ends', () => {
