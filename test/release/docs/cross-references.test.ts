@@ -52,8 +52,8 @@ test('docs/reference/protocol.md has one row for each close code and name, with 
   )
 })
 
-describe('docs/operate/upgrading.md', () => {
-  const page = read('docs/operate/upgrading.md')
+describe('docs/reference/versioning.md', () => {
+  const page = read('docs/reference/versioning.md')
   const manifest = JSON.parse(read('package.json')) as {
     exports: Record<string, string | object>
     engines: { node: string }
