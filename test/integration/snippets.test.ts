@@ -43,6 +43,7 @@ const SURROUNDINGS = `
     const respcast: import('respcast/backend').Backend
     const db: {
       roomsOf(user: string): Promise<string[]>
+      postsOf(room: string): Promise<{ id: string; text: string }[]>
       position(): Promise<string | undefined>
       save(payload: string, position: string): Promise<void>
     }

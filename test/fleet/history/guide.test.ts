@@ -38,7 +38,7 @@ async function runBlock(server: TestGateway, block: string): Promise<string> {
   return stdout.replaceAll(String(server.core.history.head.epoch), EPOCH_IN_PAGE)
 }
 
-describe('docs/guides/history.md', () => {
+describe('docs/guides/history.md and docs/operate/history.md', () => {
   test('shows the output of each shell example', async () => {
     const server = await startServer()
     const outputs: string[] = []
@@ -54,7 +54,7 @@ describe('docs/guides/history.md', () => {
     await upstream.ask('PUBLISH', 'room:a b', 'x')
     await eventually(() => gateway.metric('respcast_history_channels')).toBe(1)
     await gateway.stop()
-    const command = namedBlock(PATH, 'delete-history')
+    const command = namedBlock('docs/operate/history.md', 'delete-history')
     const script = command.replace('redis-cli ', `"$0" -p ${upstream.port} `)
     await promisify(execFile)('sh', ['-ec', script, UPSTREAM_CLI])
     expect(await upstream.ask('KEYS', '*:data}*')).toEqual([])
