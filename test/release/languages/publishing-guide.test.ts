@@ -1,3 +1,4 @@
+import { join } from 'node:path'
 import { test } from 'vitest'
 import { assertEndpoint, NPX, PAGE, start } from '../../integration/publishing-guide.suite.ts'
 import { blockUnder } from '../../support/manual/doc-block.ts'
@@ -39,7 +40,7 @@ test(`${PAGE} has an endpoint for Python that rejects forged calls and stores a 
   })
   await run(cwd, 'sh', ['-ec', NPX + blockUnder(PAGE, 'With a separate server')])
   await assertEndpoint(open, {
-    folder: cwd,
+    folder: join(cwd, 'realtime'),
     launch: (port, env) =>
       start(PYTHON, ['-m', 'flask', '--app', 'hook', 'run', '--port', `${port}`], '', { cwd, env }),
     rows: async (): Promise<unknown> => JSON.parse((await run(cwd, PYTHON, ['-c', ROWS])).stdout),
