@@ -13,6 +13,8 @@ import { namedBlock } from '../support/manual/named-blocks.ts'
 import { ROOT } from '../support/process.ts'
 import { manualSource, streamBed, watch } from '../support/client/streams.ts'
 
+const REFERENCE = 'docs/reference/streams.md'
+
 const headers = { user: '42' }
 
 function requireUser(request, _response, next) {
@@ -20,16 +22,16 @@ function requireUser(request, _response, next) {
   next()
 }
 
-/** Serves a file of the guide after its setup. */
-async function start(file, variables) {
+/** Serves a file of the manual after the guide's setup. */
+async function start(page, file, variables) {
   const { app, connectAs, respcast, url } = await setUp()
   const scope = { app, express, publishStream, requireUser, respcast, ...variables }
-  await run(namedBlock(PAGE, file), scope)
+  await run(namedBlock(page, file), scope)
   return { client: connectAs(headers.user), connectAs, url }
 }
 
 test('the first route responds with a handle that only its user can read', async () => {
-  const { client, connectAs, url } = await start('stream-route.js', {
+  const { client, connectAs, url } = await start(PAGE, 'stream-route.js', {
     generateWords: () => ['a', 'b'],
   })
   const handle = await (await fetch(`${url}/answers`, { method: 'POST', headers })).json()
@@ -52,7 +54,7 @@ test('the routes for the AI SDK start, resume and cancel an answer', async () =>
       return { stream: source.chunks }
     },
   })
-  const { client, url } = await start('chat-routes.js', {
+  const { client, url } = await start(REFERENCE, 'chat-routes.js', {
     convertToModelMessages,
     model,
     streamText,
@@ -75,7 +77,7 @@ test('the routes for the AI SDK start, resume and cancel an answer', async () =>
 test('the sample frames are a stream', async () => {
   const { server, client } = streamBed()
   const handle = { channel: 'answer:9', position: server.position }
-  const frames = blockUnder(PAGE, 'Frame format').replace(/\d+-\d+/, handle.position)
+  const frames = blockUnder(REFERENCE, 'Frame format').replace(/\d+-\d+/, handle.position)
   for (const frame of frames.trim().split('\n')) server.publish(handle.channel, frame)
   expect(await watch(readStream(client, handle)).settled).toMatchObject({
     chunks: ['Hel', 'lo', '!'],
@@ -83,7 +85,7 @@ test('the sample frames are a stream', async () => {
   })
 })
 
-test('the guide lists every error code', () => {
+test('the reference lists every error code', () => {
   const codesIn = (file) => new Set(readFileSync(join(ROOT, file), 'utf8').match(/ERR_STREAM_\w+/g))
-  expect(codesIn(PAGE)).toEqual(codesIn('shared/protocol/stream/error.ts'))
+  expect(codesIn(REFERENCE)).toEqual(codesIn('shared/protocol/stream/error.ts'))
 })

@@ -15,7 +15,7 @@ const CHUNKS = ['é\ud83d', '\ude00', null, { end: true }, ...Array(2000).keys()
 async function produce(channel, last, options = '') {
   const server = await open.server({ directives: { history: 'answer:* count 10000' } })
   const cwd = folderWith({
-    'respcast_stream.py': namedBlock('docs/guides/answers.md', 'respcast_stream.py'),
+    'respcast_stream.py': namedBlock('docs/reference/streams.md', 'respcast_stream.py'),
   })
   const program = `
 import json, redis, sys, time
