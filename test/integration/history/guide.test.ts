@@ -10,6 +10,7 @@ import { opener } from '../../support/wire/opened.ts'
 import { eventually } from '../../support/upstream/real-fleet.ts'
 
 const PAGE = 'docs/guides/history.md'
+const TRANSCRIPT = blockUnder('docs/reference/client.md', 'Continue after a reload')
 
 const RULES = blockUnder(PAGE, 'On a separate server or gateways', 'conf')
   .trim()
@@ -39,7 +40,7 @@ async function startRoom() {
     const client = connectBrowser(server.wsUrl, { authorize: () => token })
     onTestFinished(() => client.close())
     const page = { text: '', reloads: [] as string[] }
-    await runInNewContext(`(async () => {${blockUnder(PAGE, 'Continue after a reload')}})()`, {
+    await runInNewContext(`(async () => {${TRANSCRIPT}})()`, {
       client,
       fetch: () => Response.json({ position }),
       sessionStorage: { getItem: storage.get.bind(storage), setItem: storage.set.bind(storage) },
@@ -58,7 +59,7 @@ test('the directives of docs/guides/history.md are the rules of its declaration'
   expect([...historyRules(familiesOf(declare(defineChannels))).values()]).toEqual(RULES)
 })
 
-describe('the transcript of docs/guides/history.md', () => {
+describe('the transcript of docs/reference/client.md', () => {
   test('shows every chunk once across a reload', async () => {
     const { publish, load } = await startRoom()
     await publish('a', 'b')
