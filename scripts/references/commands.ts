@@ -16,12 +16,12 @@ const DETAILS: Readonly<Record<string, string>> = {
   xscan: 'protocol.md#listing-channels-with-xscan',
   xposition: 'protocol.md#history',
   presence: 'protocol.md#presence',
-  token: '../guides/revocation.md#list-and-lift-revocations',
-  'token|revoke': '../guides/revocation.md#syntax',
+  token: 'revocation.md#list-and-lift-revocations',
+  'token|revoke': 'revocation.md#syntax',
   'token|explain': '#explain-a-command',
   'token|why': '#explain-a-command',
   respcast: '#respcast-subcommands',
-  'respcast|audit': '../guides/revocation.md#audit-log',
+  'respcast|audit': 'revocation.md#audit-log',
   'respcast|drain': '../operate/operations.md#draining',
   'respcast|fleet': '#asking-every-gateway',
   'respcast|nodes': '../operate/scaling.md#monitor-the-fleet',
@@ -43,14 +43,14 @@ const CHANGES: Readonly<Record<string, string>> = {
   'subscribe psubscribe ssubscribe':
     'A gateway waits for its upstream, and can reply `TRYAGAIN`. `SUBSCRIBE` also joins a room with [presence](../guides/presence.md).',
   pubsub: 'Includes followers and [all gateways](gateways.md#pubsub).',
-  'auth hello': 'Accept a [token](../guides/permissions.md#log-in): `AUTH jwt <token>`.',
+  'auth hello': 'Accept a [token](tokens.md#log-in): `AUTH jwt <token>`.',
   reset: 'Keeps RESP3 on a [WebSocket](protocol.md#differences-from-tcp).',
   ping: 'Special messages request a [checkpoint](protocol.md#detecting-missed-messages) or the [retry window](protocol.md#publishing-once).',
   'client|kill':
     'Adds the filters `JWT-SUB`, `JWT-JTI`, `JWT-ISS` and `TRANSPORT`, and reaches [all gateways](gateways.md#killing-clients).',
   'client|list client|info info': 'Have [more fields](#info).',
   'acl|setuser acl|deluser acl|load':
-    'Also edit [roles and ceilings](../guides/revocation.md#remove-permissions-from-live-sessions), on [all gateways](gateways.md#editing-users).',
+    'Also edit [roles and ceilings](../operate/revocation.md#remove-permissions-from-live-sessions), on [all gateways](gateways.md#editing-users).',
   config: "Covers Respcast's [directives](directives.md), on one gateway.",
   shutdown: 'Stops [all workers](../operate/scaling.md#signals-and-commands).',
 }

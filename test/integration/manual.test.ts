@@ -16,11 +16,13 @@ import { startServer } from '../support/server.ts'
 import type { TestGateway } from '../support/server.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
+const PROVIDERS = 'docs/guides/identity-providers.md'
 const SECRET = 'a-secret-of-the-manual-with-more-than-32-bytes'
 
-/** The code blocks of a page in one language, in order. */
-function blocks(page: string, language: string): string[] {
-  const found = readFileSync(join(ROOT, page), 'utf8').matchAll(/^```(\S+)\n(.*?)^```$/gms)
+/** The code blocks of a page in one language, in order, from a text on. */
+function blocks(page: string, language: string, from = ''): string[] {
+  const whole = readFileSync(join(ROOT, page), 'utf8')
+  const found = whole.slice(whole.indexOf(from)).matchAll(/^```(\S+)\n(.*?)^```$/gms)
   return [...found].filter(([, name]) => name === language).map(([, , text = '']) => text)
 }
 
@@ -66,9 +68,9 @@ describe('the manual', () => {
     server = undefined
   })
 
-  /** Starts the server of the token guide's first configuration, and creates the role `member`. */
+  /** Starts the server of the configuration with a shared secret, and creates the role `member`. */
   async function startConfigured(): Promise<TestGateway> {
-    const lines = blocks('docs/guides/permissions.md', 'conf')
+    const lines = blocks(PROVIDERS, 'conf')
       .find((text) => text.includes('jwt-secret-file'))
       .split('\n')
     const jwt = lines.filter((line) => line.startsWith('jwt-')).map((line) => line.split(' '))
@@ -168,7 +170,8 @@ describe('the manual', () => {
   })
 
   test('has configurations that the server accepts', async () => {
-    const configurations = blocks('docs/guides/permissions.md', 'conf')
+    // `identity-providers.test.ts` runs the configurations above this heading.
+    const configurations = blocks(PROVIDERS, 'conf', '## Configure an issuer\n')
     expect(configurations.length).toBe(5)
     for (const text of configurations) {
       const file = join(folder, 'respcast.conf')
@@ -180,7 +183,7 @@ describe('the manual', () => {
   test('has a token of Node.js that logs in', async () => {
     await startConfigured()
     await expectMember(
-      await runModule('mint.mjs', block('docs/guides/token-routes.md', 'js', 'SignJWT')),
+      await runModule('mint.mjs', block('docs/guides/permissions.md', 'js', 'SignJWT')),
     )
   })
 

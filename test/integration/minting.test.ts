@@ -44,17 +44,18 @@ async function compiled(folder: string, file: string): Promise<string> {
   return tokenOf(folder, process.execPath, file.replace(/ts$/, 'js'))
 }
 
-describe('docs/guides/token-routes.md', () => {
+describe('docs/guides/token-routes.md and permissions.md', () => {
   test('has no program that no test runs', () => {
     const tested = [
       'token.go',
       'TokenController.java',
+      'mint.ts',
       'express.mjs',
       'app/token/route.ts',
-      'mint.ts',
       'mint-es256.ts',
     ]
-    const files = namedBlocks(PAGE).map(({ file }) => file)
+    const blocks = [...namedBlocks('docs/guides/token-routes.md'), ...namedBlocks(PAGE)]
+    const files = blocks.map(({ file }) => file)
     expect(files).toEqual(tested)
   })
 

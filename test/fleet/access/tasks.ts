@@ -55,16 +55,17 @@ function printed(page: string, row: string): string[] {
   ].map(([, code]) => code)
 }
 
-/** Runs a row of the revocation page, with the current time as its cutoff. */
+/** Runs a row of a revocation page, with the current time as its cutoff. */
 const recipe =
-  (row: string, edit = (command: string) => command) =>
+  (row: string, edit = (command: string) => command, page = 'reference/revocation.md') =>
   (deployment: Deployment) =>
     deployment.shell(
-      printed('guides/revocation.md', row)
+      printed(page, row)
         .map((command) => `admin ${edit(command).replace(/\d{13}/, String(Date.now()))}`)
         .join('\n'),
     )
 
+const aclRecipe = (row: string) => recipe(row, undefined, 'operate/revocation.md')
 const ban = recipe('Ban a user, including')
 const shownName = (command: string) => command.replace('SUB 42', 'SUB jwt:42')
 
@@ -107,7 +108,7 @@ export const TASKS: readonly Task[] = [
     run: async (deployment, application) => {
       await recipe('Ban a user, including', shownName)(deployment)
       await untilDenied(application, ['42'])
-      const [list, lift] = printed('guides/revocation.md', 'Lift a ban')
+      const [list, lift] = printed('reference/revocation.md', 'Lift a ban')
       const elsewhere = `PORTS=${deployment.servers.at(-1)!.port} admin`
       const [, id] = (await deployment.shell(`${elsewhere} ${list}`)).split('\n')
       await deployment.shell(`${elsewhere} ${lift.replace('<id>', id)}`)
@@ -149,22 +150,22 @@ export const TASKS: readonly Task[] = [
   },
   {
     name: 'restrict a role',
-    run: recipe('Restrict a role'),
+    run: aclRecipe('Restrict a role'),
     outcome: { ...user('42', `news:a ${ROOMS}`), ...user('43', `news:a ${ROOMS}`) },
   },
   {
     name: 'restrict a subject',
-    run: recipe('Restrict a subject'),
+    run: aclRecipe('Restrict a subject'),
     outcome: user('42', 'room:7 +room:7'),
   },
   {
     name: 'restrict the backend',
-    run: recipe('Restrict a backend'),
+    run: aclRecipe('Restrict a backend'),
     outcome: { backend: '+news:a' },
   },
   {
     name: 'delete a user',
-    run: recipe('Delete a user'),
+    run: aclRecipe('Delete a user'),
     outcome: { backend: '', 'backend password': '' },
   },
   {
@@ -251,7 +252,7 @@ export const TASKS: readonly Task[] = [
     name: 'back up, lose everything, and restore',
     run: async (deployment) => {
       await ban(deployment)
-      await recipe('Restrict a backend')(deployment)
+      await aclRecipe('Restrict a backend')(deployment)
       await deployment.shell(runbook('backup'))
       await deployment.stop()
       await deployment.upstream?.ask('FLUSHALL')

@@ -6,7 +6,7 @@ import { DEFAULT_USER } from '../../support/wire/opened.ts'
 import { RealFleet, tokenOf } from '../../support/upstream/real-fleet.ts'
 import type { Member } from '../../support/upstream/real-fleet.ts'
 
-const PAGE = 'docs/guides/revocation.md'
+const PAGE = 'docs/reference/revocation.md'
 
 /** It outlasts the test, so a gateway that is cut off stays unconfirmed. */
 const LONG_LEASE = { 'upstream-lease': '60' }

@@ -403,9 +403,11 @@ describe.each([
 })
 
 test('every configuration in the guide is tested', () => {
-  const headings = [...PAGE.matchAll(/^##+ (.*)$/gm)].map(([, heading]) => heading)
+  // `manual.test.ts` checks the configurations from this heading on.
+  const [examples] = PAGE.split('## Configure an issuer\n')
+  const headings = [...examples.matchAll(/^##+ (.*)$/gm)].map(([, heading]) => heading)
   expect(headings).toEqual(['Set up', ...PROVIDERS.map(({ name }) => name), 'Token functions'])
-  expect(PAGE.match(/```conf/g)).toHaveLength(PROVIDERS.length + 1)
+  expect(examples.match(/```conf/g)).toHaveLength(PROVIDERS.length + 1)
 })
 
 test('jwt-max-token-size lets a large token in by every route, and no larger one', async () => {

@@ -9,7 +9,7 @@ import { namedBlock } from '../../support/manual/named-blocks.ts'
 import { pinned, run } from '../../support/programs/packaged.ts'
 import { installPacked } from './install-packed.ts'
 
-/** The frameworks of docs/guides/token-routes.md that the repository itself does not use. */
+/** The frameworks of docs/guides/permissions.md that the repository itself does not use. */
 const FRAMEWORKS = ['express@5.3.0', 'next@16.4.6']
 
 let folder: string
@@ -60,11 +60,11 @@ async function start(...args: string[]): Promise<{ port: number; child: ChildPro
   return { port, child }
 }
 
-describe('docs/guides/token-routes.md', () => {
+describe('docs/guides/permissions.md', () => {
   test('has an endpoint of Express', async () => {
     const server = await startMintingServer()
     write('users.mjs', 'export const userIdOf = ({ headers }) => headers.user')
-    write('express.mjs', namedBlock('docs/guides/token-routes.md', 'express.mjs'))
+    write('express.mjs', namedBlock('docs/guides/permissions.md', 'express.mjs'))
     const { port, child } = await start('express.mjs')
     await assertLogsIn(server, await askFor(port, child))
   })
@@ -80,7 +80,7 @@ describe('docs/guides/token-routes.md', () => {
       'export default ({ children }: { children: React.ReactNode }) => <html><body>{children}</body></html>',
     )
     write('app/page.tsx', 'export default () => <p>none</p>')
-    write('app/token/route.ts', namedBlock('docs/guides/token-routes.md', 'app/token/route.ts'))
+    write('app/token/route.ts', namedBlock('docs/guides/permissions.md', 'app/token/route.ts'))
     const next = join(folder, 'node_modules/next/dist/bin/next')
     const { RESPCAST_JWT_SECRET: _none, ...env } = process.env
     await run(folder, process.execPath, [next, 'build'], {

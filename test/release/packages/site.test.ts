@@ -61,7 +61,7 @@ test('a laptop shows every sample whole, below its file name', async () => {
 })
 
 describe('an old address', () => {
-  const kept = { 'tokens#log-in': 'guides/permissions#log-in' }
+  const kept = { 'tokens#roles': 'guides/permissions#roles' }
   const urlOf = (path) => `${url}docs/${path.replace(/(?=#|$)/, '.html')}`
   let page
 

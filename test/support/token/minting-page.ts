@@ -5,7 +5,7 @@ import { assertLogsIn, MINTING_SECRET, startMintingServer } from './minting.ts'
 import { namedBlock } from '../manual/named-blocks.ts'
 import { run } from '../programs/packaged.ts'
 
-export const PAGE = 'docs/guides/token-routes.md'
+export const PAGE = 'docs/guides/permissions.md'
 
 /** Blocks of the page as files of a folder, beside other files. */
 export function folderOf(

@@ -7,7 +7,7 @@ import { runHere } from '../process.ts'
 import { connectRaw } from '../wire/resp-client.ts'
 import { startServer, type TestGateway } from '../server.ts'
 
-/** The secret of the programs in docs/guides/token-routes.md. */
+/** The secret of the programs in docs/guides/permissions.md. */
 export const MINTING_SECRET = 'a-secret-of-the-manual-with-more-than-32-bytes'
 
 /** Starts a server with the files of `respcast init`, and {@link MINTING_SECRET}. @param keys Directives in place of that secret. */

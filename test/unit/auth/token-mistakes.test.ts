@@ -154,7 +154,7 @@ describe.each([
   })
 })
 
-describe('After a logout, as docs/guides/revocation.md lists it', () => {
+describe('After a logout, as docs/reference/revocation.md lists it', () => {
   test.each([
     ['by default', {}, [], 5, 6],
     ['with jwt-leeway 0', { 'jwt-leeway': '0' }, [], 0, 1],
