@@ -47,8 +47,9 @@ async function startOpenHook(): Promise<number> {
 export async function startProject({ hookPort = 0, setUp = setUpHere } = {}) {
   hookPort ||= await startOpenHook()
   const cwd = folderWith()
+  const folder = join(cwd, 'realtime')
   const edit = (file: string, change: (text: string) => string) =>
-    writeFileSync(join(cwd, file), change(readFileSync(join(cwd, file), 'utf8')))
+    writeFileSync(join(folder, file), change(readFileSync(join(folder, file), 'utf8')))
   mkdirSync(join(cwd, 'node_modules'))
   symlinkSync(ROOT, join(cwd, 'node_modules/respcast'), 'junction')
   for (const name of ['express', 'fastify', 'zod'])
@@ -67,9 +68,9 @@ export async function startProject({ hookPort = 0, setUp = setUpHere } = {}) {
       .replace(/(?<=^publish-hook .*)3000/m, `${hookPort}`)
       .concat('\npublish-hook-timeout 60000\n'),
   )
-  const server = respcast(open, ['respcast.conf'], { cwd })
+  const server = respcast(open, ['respcast.conf'], { cwd: folder })
   await server.says('ready to accept connections')
-  const env = parseEnv(readFileSync(join(cwd, 'backend.env'), 'utf8'))
+  const env = parseEnv(readFileSync(join(folder, 'backend.env'), 'utf8'))
   const backend = createBackend({ env, timeoutMs: 30_000 })
 
   return {
@@ -88,7 +89,7 @@ export async function startProject({ hookPort = 0, setUp = setUpHere } = {}) {
       return (await fetch(`${url}/publish/room:7`, { method: 'POST', headers, body })).status
     },
     /** Subscribes as a browser. @returns The reasons of its denials, as they come. */
-    async join(token: string): Promise<unknown[]> {
+    async join(token: string | (() => Promise<string>)): Promise<unknown[]> {
       const client = connectBrowser(`ws://127.0.0.1:${port}/ws`, { token })
       onTestFinished(() => client.close())
       const reasons: unknown[] = []
@@ -129,22 +130,29 @@ export function testOperations(language: Language): void {
     expect(await project.kept()).toEqual(['by 43'])
   })
 
-  test('removes, mutes, bans and signs out', async () => {
+  test('rechecks, mutes, bans and signs out', async () => {
     const project = await startProject()
     const mint = () => Promise.all(['42', '43', '44', '45', '46'].map(project.tokenOf))
     const send = (tokens: string[]) => Promise.all(tokens.map((token) => project.send(token)))
     const old = await mint()
-    const reasons = await project.join(old[0])
+    let requests = 0
+    const reasons = await project.join(() => {
+      requests++
+      return project.tokenOf('42')
+    })
+    expect(requests).toBe(1)
 
     await run(project, 'Remove a member')
     await run(project, 'Mute, ban and sign out')
 
-    await eventually(() => reasons).toContain('A moderator removed you')
-    expect(await send(old)).toEqual([403, 403, 401, 401, 200])
+    // The open page asks for a new token, and shows no error.
+    await eventually(() => requests).toBeGreaterThan(1)
+    expect(reasons).toEqual([])
+    expect(await send(old)).toEqual([401, 403, 401, 401, 200])
     expect(await send(await mint())).toEqual([200, 403, 401, 200, 200])
     await project.backend.unmute('room:7', '43')
     await project.backend.unban('44')
-    expect(await send(old)).toEqual([403, 200, 200, 401, 200])
+    expect(await send(old)).toEqual([401, 200, 200, 401, 200])
   })
 }
 

@@ -20,7 +20,7 @@ import {
 import { start } from './publishing-guide.suite.ts'
 
 const node = (cwd: string, program: string) =>
-  start(process.execPath, ['--env-file=backend.env', '--input-type=module'], program, {
+  start(process.execPath, ['--env-file=realtime/backend.env', '--input-type=module'], program, {
     cwd,
     env: {},
   })
@@ -117,13 +117,14 @@ describe(`${PAGE} in JavaScript`, () => {
     await server.ended
     const program = `import fastify from 'fastify'
       import { respcast } from 'respcast'
+      process.chdir('realtime')
       const app = await fastify().register(respcast, { file: 'respcast.conf' })
-      app.post('/token', (request) => app.respcast.token(request.user, { roles: ['member'] }))
+      app.post('/token', (request) => app.respcast.token(request.user, { channels: ['room:7'] }))
       app.post('/logout', (request) => app.respcast.signOut(request.user))
       const url = await app.decorateRequest('user', '42').listen({ host: '127.0.0.1', port: 0 })
       const post = (path, options) => fetch(url + path, { method: 'POST', ...options })
       const headers = { authorization: 'Bearer ' + (await (await post('/token')).text()) }
-      const send = async () => (await post('/publish/typing:42', { headers, body: 'x' })).status
+      const send = async () => (await post('/publish/room:7', { headers, body: 'x' })).status
       console.log(await send(), (await post('/logout')).status, await send())
       await app.close()`
     expect(await outputOf(node(cwd, program))).toBe('200 200 401')
