@@ -8,6 +8,7 @@ import { NextProject, PATIENCE, type Mode } from './next-project.ts'
 import { counted, NextTab } from './next-tab.ts'
 
 const REMOVED = 'A moderator removed you from the lobby.'
+const NO_ACCESS = 'You do not have access.'
 const UNAVAILABLE = 'The chat is unavailable. Try again in a moment.'
 const SIGNALS = ['SIGTERM', 'SIGKILL'] as const
 /** It outlasts the test, so every step happens in mid-answer. */
@@ -378,11 +379,11 @@ describe.each<Mode>(['production', 'development'])('in %s, with two processes', 
     await ann.page.goto('about:blank')
   })
 
-  test('removes a member with a message, which lasts over a restart and a reload', async () => {
+  test('removes a member, which lasts over a restart, and says why after a reload', async () => {
     const [ann, bob] = [await visit('ann'), await visit('bob', project.second)]
     const token = await tokenOf(bob)
     await ann.button('Remove bob').click()
-    await bob.expectAlert(REMOVED)
+    await bob.expectAlert(NO_ACCESS)
     await ann.expectOnline('ann')
     await ann.say('members only')
     await bob.inspect(`${mode}-removed`)
@@ -393,20 +394,20 @@ describe.each<Mode>(['production', 'development'])('in %s, with two processes', 
     await bob.ask('Who is online?')
     await bob.answers.getByText(/I can see no one.*Stop\./).waitFor()
     await bob.idle()
-    await bob.expectAlert(REMOVED)
+    await bob.expectAlert(NO_ACCESS)
     expect(await bob.badges()).toBe(0)
     await bob.page.reload()
     await bob.expectAlert(REMOVED)
     expect(await htmlOf(bob)).not.toContain('members only')
-    for (const each of [token, await tokenOf(bob)])
-      expect((await readHistory(each)).status).toBe(403)
+    expect((await readHistory(token)).status).toBe(401)
+    expect((await readHistory(await tokenOf(bob))).status).toBe(403)
   })
 
   test('readmits a member only for a moderator, and his open page returns to the room', async () => {
     const [ann, bob] = [await visit('ann'), await visit('bob', project.second)]
     const { loads } = bob
     await ann.button('Remove bob').click()
-    await bob.expectAlert(REMOVED)
+    await bob.expectAlert(NO_ACCESS)
     await ann.button('Readmit bob').waitFor()
     const request = await intercept(ann, 'Readmit bob')
     const headers = { 'next-action': request.headers()['next-action'] ?? '', origin: project.first }
@@ -424,7 +425,7 @@ describe.each<Mode>(['production', 'development'])('in %s, with two processes', 
 
   test.each([
     ['Delete hello', 'Deleted by a moderator'],
-    ['Remove bob', REMOVED],
+    ['Remove bob', NO_ACCESS],
   ])('runs the action "%s" only for a moderator', async (button, effect) => {
     const [ann, bob] = [await visit('ann'), await visit('bob')]
     await bob.say('hello')

@@ -31,7 +31,7 @@ export async function removeMember(user) {
   // Store the removal first, so that no new token grants the room.
   const message = 'A moderator removed you from the lobby.'
   await db.removals.set(user, { user, message })
-  await respcast.removeMember(ROOM, user, { message })
+  await respcast.recheck(user)
   refresh()
 }
 
