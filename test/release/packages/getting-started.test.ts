@@ -194,7 +194,7 @@ test("the README's private channel delivers a Redis PUBLISH, and ends after a re
 })
 
 /** Follows "As a separate server" until both servers run. `extend` changes the project before they start. */
-async function startFirstApplication(extend = async (_project: string) => {}) {
+async function startFirstApplication(extend = async (_project: string) => {}, channels = 'room:*') {
   const guide = 'docs/start/separate-server.md'
   const [create, init, serve = '', backend = '', remove, ban = '', ...rest] = shellBlocks(guide)
   expect(rest).toEqual([])
@@ -202,7 +202,7 @@ async function startFirstApplication(extend = async (_project: string) => {}) {
   const project = join(home, 'my-app')
 
   await type(home, create)
-  await type(project, init)
+  await type(project, init.replace("--channels 'room:*'", `--channels '${channels}'`))
   for (const { file, text } of namedBlocks(guide))
     writeFileSync(join(project, file), localize(text))
   await extend(project)
@@ -210,7 +210,7 @@ async function startFirstApplication(extend = async (_project: string) => {}) {
     ['backend.env', /^RESPCAST_URL=.*/m],
     ['respcast.conf', /^(http-|admin-)?port .*/gm],
   ]) {
-    const file = join(project, name)
+    const file = join(project, 'realtime', name)
     writeFileSync(file, readFileSync(file, 'utf8').replace(line, localize))
   }
   await leaveRunning(project, serve, /ready to accept connections/)
@@ -264,7 +264,7 @@ test('the page of "Streams" needs no bundler, and continues after a reload', asy
     .replace('console.log', 'document.body.append')
   const { url } = await startFirstApplication(async (folder) => {
     appendFileSync(
-      join(folder, 'respcast.conf'),
+      join(folder, 'realtime/respcast.conf'),
       blockUnder(guide, 'With a separate server or gateways'),
     )
     const server = join(folder, 'server.mjs')
@@ -279,7 +279,7 @@ test('the page of "Streams" needs no bundler, and continues after a reload', asy
     )
     const file = join(folder, 'index.html')
     writeFileSync(file, readFileSync(file, 'utf8').replace('</script>', `${script}</script>`))
-  })
+  }, 'room:*,answer:*')
   const { page } = await openPage(url)
   await page.getByText('Answer 1').waitFor()
   await page.reload()
