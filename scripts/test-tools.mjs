@@ -130,6 +130,7 @@ const others = [
   program('gunicorn'),
   program('nginx', 'nginx-light'),
   file('/usr/lib/nginx/modules/ngx_stream_module.so', 'libnginx-mod-stream'),
+  file('/usr/lib/nginx/modules/ngx_nchan_module.so', 'libnginx-mod-nchan'),
   program('systemd-analyze', 'systemd'),
   program('taskset', 'util-linux'),
   program('cc', 'gcc libc6-dev'),

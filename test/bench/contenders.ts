@@ -6,9 +6,11 @@ import { SECRET } from '../support/token/tokens.ts'
 import { allowFollowing } from './history/server.ts'
 import {
   isInstalled,
+  NCHAN_MODULE,
   SERVER_CPU,
   startGateway,
   startNats,
+  startNchan,
   startPlainWs,
   startRedis,
   startRespcast,
@@ -25,7 +27,7 @@ export interface Running {
 
 export interface Contender {
   readonly name: string
-  /** A program that must be on PATH. */
+  /** A program that must be on PATH, or the path of a file. */
   readonly needs: string | undefined
   /** @param directives Ignored by servers other than Respcast. */
   start(directives?: readonly string[]): Promise<Running>
@@ -78,6 +80,11 @@ async function nats(): Promise<Running> {
   return { server, target: { proto: 'nats', port: server.port, 'publish-port': port } }
 }
 
+async function nchan(): Promise<Running> {
+  const server = await startNchan(await freePort())
+  return { server, target: { proto: 'nchan', port: server.port, 'publish-port': server.port } }
+}
+
 function peer(proto: 'plain' | 'socketio'): Start {
   return async (_directives, pair) => {
     const [port, tlsPort] = [await freePort(), await freePort()]
@@ -117,6 +124,7 @@ export function contenders(pair: KeyPair, against: string): Contender[] {
     ...both('plain ws', peer('plain')),
     ...both('Socket.IO', peer('socketio')),
     { name: 'NATS', needs: 'nats-server', start: nats },
+    { name: 'Nchan', needs: NCHAN_MODULE, start: nchan },
     ...(against === '' ? [] : others),
   ]
 }
@@ -140,7 +148,7 @@ export function selectServers(
   const names = against === '' ? usual : [...usual, 'other build', 'other build, TLS']
   return select(contenders(pair, against), servers || names.join('|')).filter(({ name, needs }) => {
     if (needs === undefined || isInstalled(needs)) return true
-    process.stderr.write(`${name} is left out: ${needs} is not on PATH\n`)
+    process.stderr.write(`${name} is left out: ${needs} is not installed\n`)
     return false
   })
 }

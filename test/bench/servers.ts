@@ -1,8 +1,8 @@
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process'
-import { mkdtempSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { isAbsolute, join } from 'node:path'
 import { freePort } from '../support/network/free-port.ts'
 import { ISSUER_DIRECTIVES, PUBLIC_KEY } from './tokens.ts'
 
@@ -18,7 +18,15 @@ export const YOUNG_GENERATION = '--max-semi-space-size=8'
 
 /** A server under load. */
 export interface BenchServer {
-  readonly name: 'respcast' | 'valkey' | 'redis' | 'nats' | 'bare node' | 'plain ws' | 'socket.io'
+  readonly name:
+    | 'respcast'
+    | 'valkey'
+    | 'redis'
+    | 'nats'
+    | 'nchan'
+    | 'bare node'
+    | 'plain ws'
+    | 'socket.io'
   readonly pid: number
   /** RESP, or for NATS its WebSocket. */
   readonly port: number
@@ -28,8 +36,9 @@ export interface BenchServer {
   stop(): Promise<void>
 }
 
-/** Reports whether a program is installed. */
+/** Reports whether a program on PATH, or a file with an absolute path, is installed. */
 export function isInstalled(program: string): boolean {
+  if (isAbsolute(program)) return existsSync(program)
   return spawnSync('sh', ['-c', `command -v ${program}`]).status === 0
 }
 
@@ -190,6 +199,40 @@ export function startNats(port: number, webSocketPort: number): Promise<BenchSer
   ]
   writeFileSync(file, `${lines.join('\n')}\n`)
   return start('nats', 'nats-server', ['-c', file], webSocketPort, 0, '--version')
+}
+
+/** Debian's `libnginx-mod-nchan`. */
+export const NCHAN_MODULE = '/usr/lib/nginx/modules/ngx_nchan_module.so'
+
+/**
+ * Starts nginx with Nchan as one process, whose CPU time is therefore the whole server's. It keeps its default of ten messages for each
+ * channel, because its manual warns that fast publishers lose messages without them.
+ */
+export function startNchan(port: number): Promise<BenchServer> {
+  const dir = mkdtempSync(join(tmpdir(), 'nchan-bench-'))
+  const file = join(dir, 'nginx.conf')
+  writeFileSync(
+    file,
+    `load_module ${NCHAN_MODULE};
+daemon off;
+master_process off;
+pid ${dir}/nginx.pid;
+worker_rlimit_nofile 16384;
+events { worker_connections 16384; }
+http {
+  access_log off;
+  client_body_temp_path ${dir};
+  keepalive_requests 1000000000;
+  keepalive_timeout 1h;
+  server {
+    listen 127.0.0.1:${port};
+    location ~ ^/pub/(.+)$ { nchan_publisher; nchan_channel_id $1; }
+    location ~ ^/sub/(.+)$ { nchan_subscriber websocket; nchan_channel_id $1; }
+  }
+}
+`,
+  )
+  return start('nchan', 'nginx', ['-e', join(dir, 'error.log'), '-c', file], port, 0, '-v')
 }
 
 /** Starts a program on one core, and waits until it listens. */

@@ -7,6 +7,7 @@ const COLORS = new Map([
   ['Respcast', '#d55e00'],
   ['Valkey', '#0072b2'],
   ['NATS', '#009e73'],
+  ['Nchan', '#cc79a7'],
   ['plain ws', '#777777'],
 ])
 
@@ -80,7 +81,7 @@ export function drawChart(results: Readonly<Record<string, readonly Result[]>>):
       'text-anchor="start"',
     ),
     ...[...COLORS].map(([name, color], at) =>
-      label(width - 370 + at * 90, 20, `● ${name}`, `fill="${color}" font-weight="bold"`),
+      label(width - (COLORS.size - at) * 90, 20, `● ${name}`, `fill="${color}" font-weight="bold"`),
     ),
     ...loads.flatMap(([name, measured], at) => [
       `<g transform="translate(${at * PANEL.width})">`,

@@ -1,11 +1,12 @@
 /* openload: publishes at a fixed rate over loopback, whether or not the server keeps up, and measures each delivery.
  *
  *   cc -O2 -o openload openload.c -lssl -lcrypto
- *   openload --proto resp|ws|nats|plain|socketio --port P --publish-port P --pid PID --subscribers N --channels C
+ *   openload --proto resp|ws|nats|nchan|plain|socketio --port P --publish-port P --pid PID --subscribers N --channels C
  *            [--payload B] [--token T] [--tls 1] [--follow 1] [--sleep 1] [--lossy 1] [--stream 1]
  *
- * Subscribers speak RESP3 over TCP (resp), RESP3 over WebSocket (ws), NATS over WebSocket (nats), or the protocol of
+ * Subscribers speak RESP3 over TCP (resp), RESP3 over WebSocket (ws), NATS or Nchan over WebSocket (nats, nchan), or the protocol of
  * a server in ../peers (plain, socketio). One publisher connects without TLS: over WebSocket to those two, otherwise over TCP.
+ * Nchan binds a WebSocket publisher to the channel in its URL, so it gets pipelined HTTP requests.
  * With --stream, it adds Socket.IO's messages to the stream of the Redis Streams adapter instead.
  * A lost message is an error. With --lossy, a trial ends after a silence, and counts the subscribers that lost one without a gap push.
  * The generator polls without a pause, unless --sleep lets it wait for up to 1 ms, to share its core.
@@ -31,7 +32,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum protocol { RESP, WS, NATS, PLAIN, SOCKET_IO };
+enum protocol { RESP, WS, NATS, NCHAN, PLAIN, SOCKET_IO };
 
 /* A payload starts with MARK and its sequence number. No framing byte of any protocol can pass for the mark. */
 static const char MARK[] = "~#~#";
@@ -146,11 +147,11 @@ static void request(struct peer *peer, int framed, const char *text, const char 
   }
 }
 
-static void upgrade(struct peer *peer) {
+static void upgrade(struct peer *peer, const char *path) {
   char text[4096];
   int at = sprintf(text, "GET %s HTTP/1.1\r\nHost: localhost\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
                          "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Version: 13\r\n",
-                   protocol == SOCKET_IO ? "/socket.io/?EIO=4&transport=websocket" : "/ws");
+                   protocol == SOCKET_IO ? "/socket.io/?EIO=4&transport=websocket" : path);
   if (protocol == WS) at += sprintf(text + at, "Sec-WebSocket-Protocol: resp3\r\nAuthorization: Bearer %s\r\n", token);
   sprintf(text + at, "\r\n");
   request(peer, 0, text, " 101 ");
@@ -168,8 +169,9 @@ static struct peer subscribe(int channel) {
   if (protocol == NATS) sprintf(text, "CONNECT {\"verbose\":false}\r\nSUB bench.%d 1\r\nPING\r\n", channel);
   if (protocol == PLAIN) sprintf(text, "S bench.%d ", channel);
   if (protocol == SOCKET_IO) sprintf(text, "42/rooms,1[\"subscribe\",\"bench.%d\"]", channel);
-  if (protocol != RESP) upgrade(&peer);
-  request(&peer, protocol != RESP, text, expected);
+  if (protocol == NCHAN) sprintf(text, "/sub/bench.%d", channel);
+  if (protocol != RESP) upgrade(&peer, protocol == NCHAN ? text : "/ws");
+  if (protocol != NCHAN) request(&peer, protocol != RESP, text, expected);
   return peer;
 }
 
@@ -191,6 +193,7 @@ static size_t encode_publish(char *into, int channel, uint32_t sequence) {
   size_t at = protocol == PLAIN  ? sprintf(out, "P %s ", name)
               : stream           ? sprintf(out, "{\"packet\":{\"type\":2,\"data\":[\"message\",\"")
               : protocol == SOCKET_IO ? sprintf(out, "42/rooms,[\"publish\",\"%s\",\"", name)
+              : protocol == NCHAN ? sprintf(out, "POST /pub/%s HTTP/1.1\r\nHost: localhost\r\nContent-Length: %d\r\n\r\n", name, payload)
               : protocol == NATS ? sprintf(out, "PUB %s %d\r\n", name, payload)
                                  : sprintf(out, "*3\r\n$7\r\nPUBLISH\r\n$%d\r\n%s\r\n$%d\r\n", name_bytes, name, payload);
   memset(out + at, 'x', payload);
@@ -203,6 +206,7 @@ static size_t encode_publish(char *into, int channel, uint32_t sequence) {
     return sprintf(into, "%s$%zu\r\n%s\r\n", STREAM_BROADCAST, at, text);
   }
   if (protocol >= PLAIN) return frame(into, text, at);
+  if (protocol == NCHAN) return at;
   memcpy(out + at, "\r\n", 2);
   return at + 2;
 }
@@ -305,7 +309,7 @@ static void run(double rate, double seconds) {
 }
 
 static void parse_option(const char *name, const char *value) {
-  if (!strcmp(name, "--proto")) protocol = !strcmp(value, "ws") ? WS : !strcmp(value, "nats") ? NATS : !strcmp(value, "plain") ? PLAIN : !strcmp(value, "socketio") ? SOCKET_IO : RESP;
+  if (!strcmp(name, "--proto")) protocol = !strcmp(value, "ws") ? WS : !strcmp(value, "nats") ? NATS : !strcmp(value, "nchan") ? NCHAN : !strcmp(value, "plain") ? PLAIN : !strcmp(value, "socketio") ? SOCKET_IO : RESP;
   else if (!strcmp(name, "--port")) port = atoi(value);
   else if (!strcmp(name, "--publish-port")) publish_port = atoi(value);
   else if (!strcmp(name, "--pid")) server_pid = atoi(value);
@@ -340,7 +344,7 @@ int main(int argc, char **argv) {
     watch(&peers[i]);
   }
   publisher = dial(publish_port, 0);
-  if (protocol >= PLAIN && !stream) upgrade(&publisher);
+  if (protocol >= PLAIN && !stream) upgrade(&publisher, "/ws");
   if (protocol == NATS) request(&publisher, 0, "CONNECT {\"verbose\":false}\r\nPING\r\n", "PONG");
   watch(&publisher);
   puts("ready");

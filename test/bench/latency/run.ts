@@ -21,6 +21,7 @@ const SERVERS = [
   'Respcast',
   'Valkey',
   'NATS',
+  'Nchan',
   'plain ws',
   'gateway',
   'Respcast, TLS',

@@ -46,7 +46,7 @@ describe('an open-loop load', () => {
     return { ...generator, server }
   }
 
-  test.each(['Respcast, TLS', 'gateway', 'Valkey', 'plain ws'])(
+  test.each(['Respcast, TLS', 'gateway', 'Valkey', 'Nchan', 'plain ws'])(
     'is delivered completely by %s',
     async (name) => {
       const trial = await (await connect(name)).run(500, 0.1)
