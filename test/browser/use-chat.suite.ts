@@ -176,6 +176,23 @@ export function describeChatHooks(setUp) {
     expect(answer.isCancelled).toBe(true)
   })
 
+  test('useRespcastChat follows an answer whose chat was idle when the page loaded', async () => {
+    const { page, begin, expectChat } = await open('useRespcastChat')
+    const answer = await begin()
+    // As after a crash of the server, until the producer has restored its entry.
+    await page.route('**/stream', async (route) => {
+      const { answerRoutes, messages } = await (await route.fetch()).json()
+      await route.fulfill({ json: { answerRoutes, messages, state: 'idle' } })
+    })
+    await Promise.all([page.waitForResponse('**/stream'), page.reload()])
+    await page.waitForResponse('**/stream')
+    await expectChat('ready', 'Why?')
+    await page.unrouteAll({ behavior: 'wait' })
+    await expectChat('streaming', 'Why?', 'One')
+    answer.end()
+    await expectChat('ready', 'Why?', 'One')
+  })
+
   describe.each(['useChat', 'useRespcastChat'])('%s in StrictMode', (hook) => {
     const isPlain = hook === 'useChat'
 

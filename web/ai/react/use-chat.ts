@@ -6,7 +6,9 @@ import { USER_HEADER } from '../../../shared/protocol/expected-user.ts'
 import { RespcastChatTransport } from '../index.ts'
 import type { RespcastChatTransportOptions } from '../index.ts'
 import { useRespcast, useRespcastUser } from '../../bindings/react/index.ts'
+import { Requests } from '../requests.ts'
 import { inOrder } from './in-order.ts'
+import { useLateAnswer } from './late-answer.ts'
 import { isDisconnection, isOutage, useRetries, watched } from './retries.ts'
 
 /** The options of `useChat` and of the transport. */
@@ -34,7 +36,7 @@ export function useRespcastChat<Message extends UIMessage = UIMessage>(
   if ('transport' in options || 'chat' in options)
     throw new TypeError('useRespcastChat makes its own transport and chat. Pass their options')
   const user = useRespcastUser()
-  const transport: RespcastChatTransport<Message> = new RespcastChatTransport({
+  const settings: RespcastChatTransportOptions<Message> = {
     stored: true,
     ...options,
     client: useRespcast(),
@@ -47,15 +49,24 @@ export function useRespcastChat<Message extends UIMessage = UIMessage>(
     setMessages(update, id) {
       if (id === latest.current.chat.id) latest.current.chat.setMessages(update)
     },
-  })
+  }
+  const transport: RespcastChatTransport<Message> = new RespcastChatTransport(settings)
   const resume = user !== null && options.resume !== false
   const chat = useChat<Message>({ ...options, resume, transport: watched(transport) })
-  const latest = useRef({ chat, transport, options })
-  useInsertionEffect(() => void (latest.current = { chat, transport, options }))
+  const latest = useRef({ chat, transport, options, settings })
+  useInsertionEffect(() => void (latest.current = { chat, transport, options, settings }))
   const isDisconnected = isDisconnection(chat.error)
   useRetries(isDisconnected, chat.resumeStream)
 
   const { id, sendMessage, regenerate, status } = chat
+  const last = chat.messages.at(-1)
+  const find = useCallback(
+    (signal: AbortSignal) => new Requests(latest.current.settings).find(id, {}, signal),
+    [id],
+  )
+  const isUnanswered = resume && status === 'ready' && last?.role === 'user'
+  useLateAnswer(isUnanswered ? last.id : undefined, { find, resume: chat.resumeStream })
+
   const [failedStop, setFailedStop] = useState<{ readonly id: string; readonly error: Error }>()
   const stop = useCallback(async () => {
     try {
