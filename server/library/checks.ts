@@ -23,6 +23,8 @@ const KINDS = {
   'a function': (value: unknown) => typeof value === 'function',
   'an object': (value: unknown) => typeof value === 'object' && value !== null,
   'a positive number': (value: unknown) => typeof value === 'number' && value > 0,
+  "a positive number or 'auto'": (value: unknown) =>
+    value === 'auto' || (typeof value === 'number' && value > 0),
   'a whole number': (value: unknown) => Number.isSafeInteger(value) && (value as number) >= 0,
   'an AbortSignal': (value: unknown) => 'throwIfAborted' in Object(value),
   'checked at use': () => true,

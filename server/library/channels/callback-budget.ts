@@ -49,6 +49,8 @@ export class CallbackBudget {
     if (!release && lane.idleMs < CALLBACK_MS) {
       wait = new AbortController()
       await waitFor(wait, claimant)
+      // A family has gained slots only while its service is healthy, so its queue moves.
+      if (!wait.signal.aborted && lane.pace.growth > 0) await waitFor(wait, claimant)
     }
     if (!release) waiting.splice(waiting.indexOf(waiter), 1)
     return release
@@ -68,6 +70,7 @@ export class CallbackBudget {
   #census(): Census {
     const census: Census = {
       regular: 0,
+      total: 0,
       unproven: 0,
       timely: 0,
       extra: 0,

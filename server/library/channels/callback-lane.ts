@@ -4,7 +4,10 @@ import { CALLBACK_MS, OVERDUE_MS, Pace } from './callback-pace.ts'
 /** The regular slots of a route without `concurrency`. With a pool of ten connections, the application's own query waits for a few of ours. */
 export const DEFAULT_CONCURRENCY = 32
 
-/** No callback replaces a stuck one while this many run in the process. At first, a stalled database looks like a tenant that hangs. */
+/** Without `concurrency`, extra slots end at the default, which applications size their services for. A quarter is kept from suspects. */
+const SUSPECT_CONCURRENCY = 24
+
+/** With `auto`, no callback replaces a stuck one while this many run in the process. At first, a stalled database looks like a tenant that hangs. */
 const CEILING = 96
 
 /** Growth stops at the ceiling too, until a request has waited this long. */
@@ -46,8 +49,8 @@ export interface Claimant {
   readonly sinceMs: number
   /** Its channels stay live meanwhile, so pages that wait for theirs go first. */
   readonly canWait?: boolean
-  /** The route's option. With it, there are no extra slots. */
-  readonly concurrency: number | undefined
+  /** The route's option. With a number, there are no extra slots. */
+  readonly concurrency: number | 'auto' | undefined
   /** Aborted when the page has gone. */
   readonly signal: AbortSignal
   /** Aborted with `signal`. Node.js would warn of as many listeners. */
@@ -79,6 +82,8 @@ export interface Waiter {
 /** The running callbacks of all families. */
 export interface Census {
   regular: number
+  /** All but probes. */
+  total: number
   /** Those that count against the ceilings: all but probes and those in gained slots. */
   unproven: number
   /** Those that are not overdue. */
@@ -130,6 +135,7 @@ export class Lane {
       if (!slot.isOverdue && slot.startMs < dueMs) this.pace.shrink()
       slot.isOverdue = slot.startMs < dueMs
       if (slot.kind !== 'extra') census.regular++
+      if (slot.kind !== 'probe') census.total++
       if (slot.kind !== 'probe') census.unproven++
       if (slot.owner !== undefined) census.owners.add(slot.owner)
       if (!slot.isOverdue) continue
@@ -207,7 +213,8 @@ export class Lane {
 
   #nextRegular(census: Census): Waiter | undefined {
     if (this.idleMs >= PROBE_MS) return this.#firstOf(this.waiting, census, () => true)
-    const concurrency = this.waiting[0]?.claimant.concurrency ?? DEFAULT_CONCURRENCY
+    const given = this.waiting[0]?.claimant.concurrency
+    const concurrency = typeof given === 'number' ? given : DEFAULT_CONCURRENCY
     const regular = this.running.filter(({ kind }) => kind !== 'extra')
     if (regular.length >= concurrency - census.regular) return undefined
     const ofUsers = tally(regular.map(({ user }) => user))
@@ -232,7 +239,9 @@ export class Lane {
     return this.#firstOf(waiters, census, (waiter, held) => {
       const { isGuest, concurrency } = waiter.claimant
       const suspicion = suspicionOf(waiter, census)
-      if (concurrency !== undefined || suspicion > 1) return false
+      if (typeof concurrency === 'number' || suspicion > 1) return false
+      const limit = suspicion === 0 ? DEFAULT_CONCURRENCY : SUSPECT_CONCURRENCY
+      if (concurrency === undefined && census.total >= limit) return false
       if (!isGuest && held >= DEFAULT_CONCURRENCY / 4) return false
       if (replaced < 0 && suspicion === 0) return true
       const isFirst = suspicion === 0 && !census.owners.has(ownerOf(waiter))

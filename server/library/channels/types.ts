@@ -160,8 +160,8 @@ export interface ChannelRouteOptions<Incoming> {
   user(request: Incoming): Awaitable<string | number | bigint | null | undefined>
   /** Adds to what the callbacks grant, such as `info` for presence. It does not run for guests. */
   grants?(user: string, request: Incoming): Awaitable<Grants>
-  /** A fixed limit for the callbacks that run at once in this process, `user` and `grants` included. One template gets half. Default: 32, and more while that helps. */
-  readonly concurrency?: number | undefined
+  /** A fixed limit for the callbacks that run at once in this process, `user` and `grants` included. One template gets half. By default about 32, which one template may fill. `auto` adds more while that helps. */
+  readonly concurrency?: number | 'auto' | undefined
 }
 
 /** The handler of `tokenRoute`. */

@@ -32,7 +32,7 @@ const LIMITED =
   largePageLines().join(' and ')
 
 const SHEDDING =
-  'the token route answers 503, because its callbacks are too slow for the requests. Pages will ask again. If the database has capacity to spare, set a higher concurrency on the route'
+  "the token route answers 503, because its callbacks are too slow for the requests. Pages will ask again. If the database has capacity to spare, set a higher concurrency on the route, or 'auto'"
 
 const SIGNED_OUT: Reply = [401, '']
 const BUSY: Reply = [

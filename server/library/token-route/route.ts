@@ -35,7 +35,7 @@ export function checkRouteOptions(
   checkOptions(options, {
     user: 'a function',
     grants: 'a function',
-    concurrency: 'a positive number',
+    concurrency: "a positive number or 'auto'",
   })
   for (const name of families ? (['user'] as const) : (['user', 'grants'] as const))
     if (!options[name]) throw badArgument(name, 'is required')

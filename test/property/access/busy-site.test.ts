@@ -3,6 +3,8 @@
 import { describe, expect, test } from 'vitest'
 import { BusySite, numbers, pass, sleep } from './busy-site.ts'
 
+const AUTO = { concurrency: 'auto' }
+
 const FAMILIES = ['doc', 'order', 'room']
 
 /** The names of a page. */
@@ -69,7 +71,7 @@ describe('beside a tenant in trouble', () => {
   )(
     'pages open in about a second: $step $trouble, for $names of $tenants (guests: $areGuests)',
     async (row) => {
-      const site = new BusySite()
+      const site = new BusySite(AUTO)
       troubled(site, row)
       const pages = []
       for (const seconds of [0.01, 2, 4, 27, 3]) {
@@ -85,7 +87,7 @@ describe('beside a tenant in trouble', () => {
   test.each(['subscribe', 'user'])(
     'the first other page opens after ten minutes in which every %s hung',
     async (step) => {
-      const site = new BusySite()
+      const site = new BusySite(AUTO)
       troubled(site, { ...usual, step, names: 'many names' })
       await pass(600)
       // The ceiling of a tenant, one more wave, and a probe every 10 s.
@@ -100,7 +102,7 @@ describe('beside a tenant in trouble', () => {
     ['a guest', null, true],
     ['a member of both', 'ill0-39', false],
   ])('%s opens a page of another', async (_who, user, areGuests) => {
-    const site = new BusySite()
+    const site = new BusySite(AUTO)
     troubled(site, { ...usual, names: 'one name', areGuests })
     await pass(7)
     const page = site.open(user, ['org:well'], 'well')
@@ -109,7 +111,7 @@ describe('beside a tenant in trouble', () => {
   })
 
   test('answers for the others do not let its callbacks pile up', async () => {
-    const site = new BusySite()
+    const site = new BusySite(AUTO)
     troubled(site, { ...usual, names: 'many names' })
     const pages = []
     for (const at of numbers(60)) {
@@ -122,7 +124,7 @@ describe('beside a tenant in trouble', () => {
   })
 
   test('its own pages return when it recovers, although its callbacks never end', async () => {
-    const site = new BusySite()
+    const site = new BusySite(AUTO)
     const pages = troubled(site, { ...usual, names: 'many names' })
     await pass(40)
     site.lookup = () => sleep(20)
@@ -152,7 +154,7 @@ describe('a healthy service takes the first burst of a process', () => {
     ['200 ms on average', 6, (dice) => -200 * Math.log(1 - dice.unit()), 'three families'],
     ['400 ms, or 1 ms from a cache', 6, (dice) => dice.pick([1, 400])],
   ])('at %s, within %i s', async (_kind, seconds, latencyMs, names?, userOf?) => {
-    const site = new BusySite()
+    const site = new BusySite(AUTO)
     serve(site, () => sleep(latencyMs(site.dice)))
     const pages = burst(site, names, userOf)
     await pass(seconds)
@@ -160,7 +162,7 @@ describe('a healthy service takes the first burst of a process', () => {
   })
 
   test.each(['user', 'grants'])('if %s takes 1 s', async (step) => {
-    const site = new BusySite()
+    const site = new BusySite(AUTO)
     serve(site, () => sleep(1000), step)
     const pages = burst(site)
     await pass(6)
@@ -168,7 +170,7 @@ describe('a healthy service takes the first burst of a process', () => {
   })
 
   test('while a tenant hangs', async () => {
-    const site = new BusySite()
+    const site = new BusySite(AUTO)
     troubled(site, { names: 'many names', areGuests: false })
     site.lookup = ({ step, org }) =>
       step === 'subscribe' && (org === 'well' ? sleep(200) : TROUBLES.hangs())
@@ -179,7 +181,7 @@ describe('a healthy service takes the first burst of a process', () => {
   })
 
   test('while the lookups of a tenant throw', async () => {
-    const site = new BusySite()
+    const site = new BusySite(AUTO)
     site.lookup = ({ step, org }) =>
       step === 'subscribe' && (org === 'well' ? sleep(200) : Promise.reject(new Error('down')))
     const pages = numbers(200).map((at) => {
@@ -191,7 +193,7 @@ describe('a healthy service takes the first burst of a process', () => {
   })
 
   test('but backs off when it rejects the calls beyond its quota', async () => {
-    const site = new BusySite()
+    const site = new BusySite(AUTO)
     let [calls, rejected] = [0, 0]
     serve(site, async () => {
       if (calls < 40) return (calls++, sleep(200).then(() => calls--))
@@ -214,10 +216,52 @@ describe('a healthy service takes the first burst of a process', () => {
   })
 })
 
+describe('without concurrency, a route keeps to about 32 callbacks', () => {
+  test.each([
+    { names: 'one name' },
+    { names: 'many names' },
+    { names: 'one name', tenants: 3 },
+    { names: 'many names', trouble: 'hangs until its signal' },
+    { names: 'one name', step: 'user' },
+    { names: 'one name', step: 'grants' },
+  ])('and pages open in about a second beside a tenant that hangs: %j', async (row) => {
+    const site = new BusySite()
+    troubled(site, row)
+    const pages = []
+    for (const seconds of [0.01, 2, 4, 27, 3]) {
+      await pass(seconds)
+      for (const _ of numbers(5))
+        pages.push(site.open(`u${pages.length}`, NAMES[row.names]('well', pages.length), 'well'))
+    }
+    await pass(2)
+    expectLive(pages, 1.5)
+  })
+
+  test.each(['names without a tenant', 'many names', 'three families'])(
+    'and a service that takes 200 ms gets all of them, for %s',
+    async (names) => {
+      const site = new BusySite()
+      serve(site, () => sleep(200))
+      const pages = burst(site, names)
+      await pass(7)
+      expectLive(pages, 7)
+      expect(site.mostRunning).toBeLessThanOrEqual(36)
+    },
+  )
+
+  test('when the database stalls', async () => {
+    const site = new BusySite()
+    serve(site, () => sleep(3000))
+    burst(site)
+    await pass(9)
+    expect(site.mostRunning).toBe(32)
+  })
+})
+
 test.each([200, 500])(
   'three families that share a pool of ten gain no slots, at %i ms',
   async (ms) => {
-    const site = new BusySite()
+    const site = new BusySite(AUTO)
     serve(
       site,
       site.pool(() => ms),
@@ -244,7 +288,7 @@ describe('a pool of ten gets at most 100 queued queries, and recovers', () => {
   ])(
     'at $queryMs ms, after $healthySeconds s of growth (cache: $hasCache)',
     async ({ queryMs, healthySeconds, hasCache }) => {
-      const site = new BusySite()
+      const site = new BusySite(AUTO)
       if (healthySeconds > 0) {
         serve(site, () => sleep(200))
         burst(site, 'three families')

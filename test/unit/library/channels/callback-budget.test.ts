@@ -105,13 +105,13 @@ test('a family recovers although its callbacks never end', async () => {
 })
 
 test('a family gets its extra slots back although their callbacks never end', async () => {
-  void crowd()
+  void crowd({ concurrency: 'auto' })
   for (const seconds of [35, 61]) {
     await pass(seconds)
-    await ask('ann', ['a:1'], works)
+    await ask('ann', ['a:1'], { ...works, concurrency: 'auto' })
   }
   const lost = hung.length
-  void crowd()
+  void crowd({ concurrency: 'auto' })
   await pass(6)
   expect([lost, hung.length]).toEqual([64, 128])
 })
