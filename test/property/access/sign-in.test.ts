@@ -102,6 +102,27 @@ describe('after a sign-in', () => {
     expect(await page.delivered()).toEqual(['hello', 'hello'])
   })
 
+  test.each([
+    ['has seen that it did not end', ({ view }) => view.status, () => {}],
+    ['retries it', () => {}, ({ view }) => void view.retry()],
+  ])('another subscriber ends nothing if the page %s', async (_name, before, after) => {
+    const page = await afterSignIn()
+    await finished(page.client.connect())
+    before(page)
+    other(page)
+    after(page)
+    expect(await page.delivered()).toEqual(['hello', 'hello'])
+  })
+
+  test('a page that only shows the status, and subscribes again, gets each message once', async () => {
+    const page = await afterSignIn()
+    page.view.addEventListener('status', () => page.view.status)
+    await finished(page.client.connect())
+    await pass(1)
+    other(page)
+    expect(await page.delivered()).toEqual(['hello'])
+  })
+
   test('a later room with no listeners ends nothing', async () => {
     const { client, room } = await afterSignIn()
     client.retry()

@@ -25,7 +25,7 @@ export class Room extends Handle {
 
   /** Takes over the list and count of the watch, if it has them, and reports the differences. */
   update({ members, count }: Watch): void {
-    if (count === undefined || this.status === 'ended') return
+    if (count === undefined || this.shown === 'ended') return
     if (this.countOnly) members = undefined
     const before = this.#listed
     const joined: PresenceMember[] = []

@@ -68,6 +68,8 @@ export class Handle extends Target {
   /** The application has taken a promise or an iterator, which throws a denial that comes before the first confirmation. */
   isAwaited = false
   wasRestarted = false
+  /** Since its restart, the application has read `status`, so it knows that it need not subscribe again. */
+  isChecked = false
   /** A change of its status is no event. */
   isMuted = false
   /** The events that `addEventListener` was called for. */
@@ -80,6 +82,7 @@ export class Handle extends Target {
   #isRejected = false
   #status: SubscriptionStatus = 'pending'
   #isConfirmed = false
+  #isEmitting = false
   /** Those that `addEventListener` has got. */
   readonly #listeners: unknown[] = []
 
@@ -120,6 +123,13 @@ export class Handle extends Target {
   }
 
   get status(): SubscriptionStatus {
+    // A listener reads it to show it.
+    this.isChecked ||= !this.#isEmitting
+    return this.shown
+  }
+
+  /** `status`, for the client's own use. */
+  get shown(): SubscriptionStatus {
     return this.isLost ? 'pending' : this.#status
   }
 
@@ -157,6 +167,7 @@ export class Handle extends Target {
     this.wasRestarted = true
     this.#ready = deferred()
     this.#isRejected = false
+    this.isChecked = false
     this.start(mayAsk)
   }
 
@@ -197,7 +208,9 @@ export class Handle extends Target {
     const shown = this.#isConfirmed && this.#parts.isInterrupted() ? 'pending' : status
     if (this.#status === shown) return
     this.#status = shown
+    this.#isEmitting = true
     if (!this.isMuted) this.emit('status', shown)
+    this.#isEmitting = false
   }
 
   /** Rejects `ready`, if it is pending. */

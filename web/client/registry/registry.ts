@@ -376,7 +376,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> im
       handle.reject(error)
       handle.enter('denied')
       handle.emit('denied', denial)
-      if ((only || !stays(handle)) && handle.status === 'denied') this.drop(entry, handle, error)
+      if ((only || !stays(handle)) && handle.shown === 'denied') this.drop(entry, handle, error)
     }
     if (this.parts.events.emit('denied', denial)) return
     void areHandled(handles).then((isHandled) => {

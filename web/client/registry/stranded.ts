@@ -58,10 +58,10 @@ export class Stranded<Held extends Handle> {
       const isSoon = !other.wasReady || nowMs - atMs < SIGN_IN_MS
       // Later, so that the caller can add its listeners first.
       queueMicrotask(() => {
-        if (!handles.has(other) || !handles.has(handle)) return
+        if (!handles.has(other) || !handles.has(handle) || !other.isUnattended) return
         // A page that subscribes whenever one has ended would do so again.
         other.isMuted = other.hasCodeOf(handle)
-        if (isSoon || other.isMuted) end(other, error)
+        if ((isSoon && !other.isChecked) || other.isMuted) end(other, error)
       })
     }
   }
