@@ -79,7 +79,10 @@ describeInChromium('<respcast-channel> with Turbo', (browser) => {
 
   test.each([
     ['prefers HTML', (request) => request.headers.accept.includes('text/html') && '<h1>Team</h1>'],
-    ['accepts no list', (request) => request.headers.accept.includes(',') && { status: 406 }],
+    ...[400, 403, 404, 406, 500].map((status) => [
+      `answers a list of types with ${status}`,
+      (request) => request.headers.accept.includes(',') && { status },
+    ]),
     [
       'is out of reach with the header',
       (request) => request.headers['respcast-reload'] && request.destroy(),

@@ -86,9 +86,8 @@ export async function fetchStream(url: string, rejected: () => unknown): Promise
     // Another origin would have to allow the header.
     ...(new URL(url, document.baseURI).origin === origin && { 'respcast-reload': 'true' }),
   }).catch(() => undefined)
-  // A view may prefer HTML whenever it is accepted, or redirect to an origin that rejects the header.
-  const isUsable = first && (first.ok ? isStream(first) : first.status !== 406)
-  const response = isUsable ? first : await get({ accept: STREAM_TYPE })
+  // A view may prefer HTML whenever it is accepted, reject a list of types, or redirect to an origin that rejects the header.
+  const response = first && isStream(first) ? first : await get({ accept: STREAM_TYPE })
   if (isStream(response)) return response.text()
   const type = response.headers.get('content-type')
   if (response.redirected || [401, 403].includes(response.status)) rejected()
