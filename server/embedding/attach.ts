@@ -10,7 +10,10 @@ import { hasUpgradeRouter } from './host/upgrades.ts'
 import type { AttachOptions } from './options.ts'
 import { checkOptions, runOn } from './run-on.ts'
 
-/** Vite and Hono type their servers as unions with the HTTP/2 servers, so `checkServer` rejects those at run time. */
+/**
+ * Vite and Hono type their servers as unions with the HTTP/2 servers, so `checkServer` rejects those at run time. The overloads take it
+ * as a type parameter, so that a wrapper for `node:http` alone is still a `typeof attach`.
+ */
 type HostServer = Server | HttpsServer | Http2Server | Http2SecureServer
 
 /** The backend's methods, as on `app.respcast`. */
@@ -24,13 +27,13 @@ export type AttachedWithChannels<Of extends AnyChannels> = WithChannels<Respcast
   Pick<AttachedRespcast, 'close'>
 
 /** Runs Respcast on a server. This overload comes first for options of the type `any`. */
-export function attach(
-  server: HostServer,
+export function attach<Host extends HostServer>(
+  server: Host,
   options?: AttachOptions & { readonly channels?: undefined },
 ): Promise<AttachedRespcast>
 /** With `channels`, publishing is typed and validated, and `tokenRoute` runs their callbacks. */
-export function attach<Of extends AnyChannels>(
-  server: HostServer,
+export function attach<Of extends AnyChannels, Host extends HostServer = HostServer>(
+  server: Host,
   options: AttachOptions & { readonly channels: Of },
 ): Promise<AttachedWithChannels<Of>>
 /**
@@ -43,7 +46,10 @@ export function attach<Of extends AnyChannels>(
  *
  * @throws RespcastError The configuration cannot be used, or the RESP port cannot be opened. The server is left as it was.
  */
-export function attach(server: HostServer, options?: AttachOptions): Promise<AttachedRespcast>
+export function attach<Host extends HostServer>(
+  server: Host,
+  options?: AttachOptions,
+): Promise<AttachedRespcast>
 /** Last, because `Parameters<typeof attach>` takes this overload. */
 export function attach(
   server: Server | HttpsServer,

@@ -176,6 +176,7 @@ const PAGE = `
     svelte.channel<Data, Value>(store, new Uint8Array(), options)
   const shared: svelte.ClientStore = store
   stateOf(svelte.channel(shared, toStore(() => \`inbox:\${org}\` as const), { snapshot: toStore(() => dated), itemKey: ({ text }) => text, reduce: (rows, { data }) => [...rows, { text: data.text, at: new Date() }] })).value[0]?.at?.getTime()
+  stateOf(svelte.channel(shared, 'inbox:1', { snapshot: dated, ...dated, itemKey: ({ text }) => text })).value[0]?.at?.getTime()
   stateOf(svelte.channel(shared, 'inbox:1', { snapshot: toStore(() => dated), reduce: (rows, { data }) => [...rows, data] })).value[0]?.at?.getTime() // no
   ${[
     (use) => `stateOf(svelte.${use[0]}(store, toStore(() => NAME)))`,
@@ -236,6 +237,7 @@ test("attach takes Vite's and Hono's servers, and no application", async () => {
       declared satisfies AttachedWithChannels<typeof channels>
       vite.middlewares.use(declared.tokenRoute({ user: () => '42' }))
     }
+    export const spy: typeof attach = (server: import('node:http').Server, options?: any) => attach(server, options) as any
     export const end = (server: Parameters<typeof attach>[0]) => server.closeAllConnections()
     await attach(vite.httpServer) // no
     await attach(() => {}) // no

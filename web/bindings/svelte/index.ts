@@ -33,7 +33,7 @@ import type {
 import type { Store } from '../store/store.ts'
 import type { Names, SubscriptionListOptions } from '../store/subscription-group.ts'
 import type { EventSubscriptionOptions, SubscriptionSnapshot } from '../store/subscription-store.ts'
-import { isOnServer, valueOf, watch } from './stores.ts'
+import { isOnServer, isStore, valueOf, watch } from './stores.ts'
 import type { MaybeStore, ReadableStore } from './stores.ts'
 
 /** Undefined or null: not known yet. */
@@ -45,7 +45,7 @@ type NameOrStore<Of extends string> = ReadableStore<NameArgument<Of>> | NameArgu
 /** {@link ChannelOptions} with a snapshot that can change. */
 export interface SvelteChannelOptions<Data, Value> extends ChannelOptions<Data, Value> {
   /** Supplies `from` and `initial`, as in `toStore(() => data.snapshot)`. */
-  readonly snapshot?: ReadableStore<Snapshot<Value>>
+  readonly snapshot?: MaybeStore<Snapshot<Value>>
 }
 
 /** TypeScript types the callbacks within `toStore(() => …)` before it has inferred `Value`. An item then has the type of a message's data. */
@@ -95,9 +95,11 @@ export function channel(
 ): ReadableStore<ChannelSnapshot<unknown>> {
   const { snapshot } = given as SvelteChannelOptions<unknown, unknown>
   const options: MaybeStore<ChannelOptions<unknown, unknown>> =
-    typeof snapshot?.subscribe === 'function'
+    snapshot && isStore(snapshot)
       ? { subscribe: (run) => snapshot.subscribe((start) => run({ ...given, ...start })) }
-      : given
+      : snapshot
+        ? { ...snapshot, ...given }
+        : given
   return readable(
     client,
     name,

@@ -10,7 +10,7 @@ export interface ReadableStore<Value> {
 
 export type MaybeStore<Value> = Value | ReadableStore<Value>
 
-function isStore<Value>(input: MaybeStore<Value>): input is ReadableStore<Value> {
+export function isStore<Value>(input: MaybeStore<Value>): input is ReadableStore<Value> {
   const members = Object(input) as Record<string, unknown>
   // A client has a `subscribe` too.
   return typeof members['subscribe'] === 'function' && !('state' in members && 'on' in members)
