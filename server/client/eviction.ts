@@ -106,7 +106,7 @@ interface EvictingServer {
 
 /**
  * Closes the biggest clients while all of them together hold at least `maxmemory-clients`. Clients with NO-EVICT count,
- * but are not closed. Guests go first, unless another client has a larger backlog than all of them together.
+ * but are not closed. Guests go first, unless another client has more memory or backlog than all of them together.
  *
  * Each client is measured after a write to it, and all of them once a second: no message costs a visit of each client.
  */
@@ -170,7 +170,9 @@ export class ClientEviction {
     while (this.#limitBytes > 0 && this.#guests.total + this.#others.total >= this.#limitBytes) {
       const other = this.#others.biggest()
       const isGuestDue =
-        !other || clientBacklog(other) <= Math.max(SMALLEST_CLASS_BYTES, this.#guests.backlog)
+        !other ||
+        (clientBacklog(other) <= Math.max(SMALLEST_CLASS_BYTES, this.#guests.backlog) &&
+          clientMemory(other) <= Math.max(SMALLEST_CLASS_BYTES, this.#guests.total))
       const victim = (isGuestDue && this.#guests.biggest()) || other
       if (!victim) return
       counters.evictedClients++

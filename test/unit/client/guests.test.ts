@@ -152,3 +152,15 @@ test.each([
   for (let at = 0; at < count; at++) measure(arrive(core, '192.0.2.1', guestToken()), guestBytes)
   expect([other.client.closed, core.clients.guests.size]).toEqual([isClosed, left])
 })
+
+test('maxmemory-clients closes no guest for a client that is larger than all of them', () => {
+  const core = new TestCore({ 'maxmemory-clients': '1mb' })
+  core.eviction.start()
+  for (let at = 0; at < 20; at++) core.eviction.note(arrive(core, '192.0.2.1', guestToken()).client)
+  const other = core.connect()
+  for (let at = 0; at < 50_000 && !other.client.closed; at++) {
+    other.send('SUBSCRIBE', `job:${at}`)
+    core.eviction.note(other.client)
+  }
+  expect([other.client.closed, core.clients.guests.size]).toEqual([true, 20])
+})
