@@ -16,12 +16,7 @@ const STATE = [
   'respcast.lock.*',
 ]
 
-/** For a folder of `init` alone. An allow list also covers renamed state files, and secrets that are added later. */
-export function ownFolderIgnoreText(configuration: string): string {
-  return `# Everything here is a secret or the server's state, except these files.\n*\n!${GITIGNORE}\n!${configuration}\n`
-}
-
-/** For a folder that has the user's files too. Further workers keep their state in the folders 1, 2 and so on. */
+/** They name each file, because users keep their own beside them. Further workers keep their state in the folders 1, 2 and so on. */
 export function ignoreLines(secrets: readonly string[]): string[] {
   return [...secrets, ...STATE, ...STATE.map((name) => `[1-9]*/${name}`)].map((name) => `/${name}`)
 }

@@ -7,7 +7,7 @@ import { ROLE, starterUsers } from '../../config/starter/users.ts'
 import { isCovered } from '../../config/warnings/glob-coverage.ts'
 import { SECRET_MODE } from '../../storage/files.ts'
 import { configurationText, HOOK_SECRET, SECRET, USERS } from './configuration.ts'
-import { GITIGNORE, ignoreLines, missingIgnoreLines, ownFolderIgnoreText } from './git.ts'
+import { GITIGNORE, ignoreLines, missingIgnoreLines } from './git.ts'
 import { readOptions, type InitOptions } from './options.ts'
 import { servedWarning } from './served.ts'
 import { BACKEND_ENV, backendEnvText, platformEnvText, quoted, type Secrets } from './variables.ts'
@@ -78,7 +78,9 @@ function writeFiles(options: InitOptions, secrets: Secrets): boolean {
     const isNew = mkdirSync(folder, { recursive: true, mode: 0o700 }) !== undefined
     if (isNew) {
       const ignore = join(folder, GITIGNORE)
-      writeFileSync(ignore, ownFolderIgnoreText(CONFIGURATION), { flag: 'wx' })
+      writeFileSync(ignore, `# Secrets, and the server's state.\n${IGNORE_LINES.join('\n')}\n`, {
+        flag: 'wx',
+      })
       written.push(ignore)
     }
     for (const [name, text] of files) {

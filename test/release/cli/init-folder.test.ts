@@ -52,11 +52,16 @@ async function addState(cwd: string): Promise<void> {
   addFiles(cwd, Object.fromEntries(rare.split(/\s+/).map((name) => [name, ''])))
 }
 
-test('git takes only the configuration from a folder that init has created', async () => {
+test("git takes only the configuration and the user's files from a folder that init has created", async () => {
   const cwd = folderWith({ 'app.js': '' })
   expect(await commandHere(['init', 'a/b', ...FLAGS], cwd)).toMatchObject({ code: 0, errors: '' })
-  await addState(join(cwd, 'a/b'))
-  expect(await added(cwd)).toEqual(['a/b/.gitignore', 'a/b/respcast.conf', 'app.js'])
+  await addState(addFiles(join(cwd, 'a/b'), { Dockerfile: '' }))
+  expect(await added(cwd)).toEqual([
+    'a/b/.gitignore',
+    'a/b/Dockerfile',
+    'a/b/respcast.conf',
+    'app.js',
+  ])
 })
 
 test("in a folder that existed, init prints ignore rules that spare the user's files", async () => {
