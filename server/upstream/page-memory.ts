@@ -11,7 +11,7 @@ type Marks = Readonly<Record<'guest' | 'user', Readonly<Record<Growth, number>>>
 /** The parts of `maxmemory` from which pages add nothing. Those that have joined can go on talking when others are kept out. */
 const SHARED: Marks = { guest: { held: 0.75, passing: 0.8 }, user: { held: 0.9, passing: 0.95 } }
 
-/** Without `upstream-share-memory`, the upstream may have been sized for its pages, so they stop only when it is full. */
+/** Without `upstream-reserve-memory`, the upstream may have been sized for its pages, so they stop only when it is full. */
 const DEDICATED: Marks = {
   guest: { held: FULL_SHARE, passing: Infinity },
   user: { held: 0.98, passing: Infinity },
@@ -58,7 +58,7 @@ export class PageMemory {
 
   constructor(parts: PageMemoryParts) {
     this.#parts = parts
-    this.#marks = parts.config.boolean('upstream-share-memory') ? SHARED : DEDICATED
+    this.#marks = parts.config.boolean('upstream-reserve-memory') ? SHARED : DEDICATED
     parts.line.budget.onMemory = (memory) => this.#note(memory)
   }
 

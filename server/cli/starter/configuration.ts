@@ -61,6 +61,7 @@ token-merge-channel-rechecks yes
 
 # With an upstream, leave most of its maxmemory to your application.
 upstream-share-memory yes
+upstream-reserve-memory yes
 
 # Keep history and publish ids across a clean restart. This writes message payloads to dir, by default the working directory.
 history-save yes

@@ -82,7 +82,12 @@ export const UPSTREAM = {
   ),
   'upstream-share-memory': boolean(
     'no',
-    "Leaves most of the upstream's `maxmemory` to your application: history grows to at most a fifth, and publish ids to a tenth, unless you set their limits. Pages cannot fill it with members and subscriptions, and lifted revocations are forgotten after 30 days. With `no`, only a default limit that does not fit into `maxmemory` is lowered.",
+    "Leaves most of the upstream's `maxmemory` to your application: history grows to at most a fifth, and publish ids to a tenth, unless you set their limits. Lifted revocations are forgotten after 30 days. With `no`, only a default limit that does not fit into `maxmemory` is lowered.",
+    AT_START,
+  ),
+  'upstream-reserve-memory': boolean(
+    'no',
+    "Keeps a reserve in the upstream's `maxmemory` for your application: guests add no members or subscriptions from 75%, and users from 90%. With `no`, they stop at 95% and 98%.",
     AT_START,
   ),
   'upstream-max-channels': integer(

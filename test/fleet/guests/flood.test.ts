@@ -148,7 +148,7 @@ test.each(Object.keys(FLOODS))(
 
 test.each([
   ['seven accounts', (page) => `user${page % 7}`, {}],
-  ['guests without upstream-share-memory', () => '', { 'upstream-share-memory': 'no' }],
+  ['guests without upstream-reserve-memory', () => '', { 'upstream-reserve-memory': 'no' }],
 ])('%s cannot fill the upstream either', async (_who, userOf, directives) => {
   const site = await start(directives)
   const rounds = [(names) => names.flatMap((name) => [...subscribe([name]), ...states([name])])]

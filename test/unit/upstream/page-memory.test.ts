@@ -8,7 +8,10 @@ const CACHE = { maxmemory_policy: 'volatile-lru', db0: 'keys=9,expires=5' }
 
 /** Sizes are in percent of `maxmemory`. INFO is answered only by `answer`. */
 function start({ shares = 'yes', gateways = 1, fields = {} } = {}) {
-  const { clock, config, log } = new TestCore({ 'upstream-share-memory': shares })
+  const { clock, config, log } = new TestCore({
+    'upstream-share-memory': 'yes',
+    'upstream-reserve-memory': shares,
+  })
   const budget = new MemoryBudget(config, log)
   const state = { members: 0, readings: [], backlog: { reads: 0, writes: 0 } }
   const readMemory = () => new Promise((resolve) => state.readings.push(resolve))
