@@ -19,7 +19,7 @@ You can set a directive in three places. Later ones override earlier ones:
 
 1. The configuration file, in redis.conf syntax: \`http-port 8080\`
 2. The environment: \`RESPCAST_CONF_HTTP_PORT=8080\`
-3. The command line, \`--http-port 8080\`, or the [plugin's options](../guides/embedding.md#directives)
+3. The command line, \`--http-port 8080\`, or the [plugin's options](embedding.md#directives)
 
 \`CONFIG GET\` shows the current value. \`CONFIG SET\` changes directives marked *live* immediately, and \`CONFIG REWRITE\`
 saves them to the file. Directives marked *start* need a restart. A *public* default applies when \`http-bind\` is on a

@@ -2,6 +2,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { loadConfig } from '../../server/config/load.ts'
+import { anchorsOf } from '../support/manual/anchors.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
 
@@ -67,18 +68,6 @@ test.each([...PAGES, 'web/examples/README.md', 'scripts/build/package/README.md'
   },
 )
 
-/** A heading as the fragment of an address. */
-function anchorOf(heading: string): string {
-  return heading
-    .toLowerCase()
-    .replace(/[^\p{L}\p{N} _-]/gu, '')
-    .replaceAll(' ', '-')
-}
-
-function anchorsOf(page: string): string[] {
-  return [...page.matchAll(/^#+ (.+)$/gm)].map(([, heading = '']) => anchorOf(heading))
-}
-
 /** The links of a page into the repository. `to` is relative to the root. */
 function linksOf(path: string) {
   return [...read(path).matchAll(/\]\((?![a-z]+:)([^)\s]+)\)/g)].map(([, target = '']) => {
@@ -100,6 +89,11 @@ describe.each(PAGES)('%s', (path) => {
     }
     expect(broken).toEqual([])
   })
+
+  if (/^docs\/(start|guides)\//.test(path))
+    test('leaves look-up to the reference', () => {
+      expect(anchorsOf(page)).not.toContain('reference')
+    })
 
   test('has configurations of directives that exist, with values that are good', () => {
     const refused: string[] = []

@@ -110,7 +110,7 @@ export function signerOf(settings: Settings, iss: string | undefined): Signer | 
   if (found === undefined) {
     return iss !== undefined && issuers.length === 0
       ? `no issuer '${iss}' is configured`
-      : 'no issuer with a secret is configured. For a public-key issuer, mint tokens with its private key: see docs/guides/token-routes.md'
+      : 'no issuer with a secret is configured. For a public-key issuer, mint tokens with its private key: see docs/guides/permissions.md#with-a-key-pair'
   }
   const { issuer, audience, claim, secret, secretFile, alias } = found
   const directive = alias === undefined ? 'jwt-secret-file' : `issuer ${alias} secret-file`

@@ -1,7 +1,7 @@
 import { jsonOf } from '../../base/json.ts'
 import { StreamError } from './error.ts'
 
-/** One message of a stream. docs/guides/answers.md specifies the format. */
+/** One message of a stream. docs/reference/streams.md specifies the format. */
 export interface Frame {
   /** Distinguishes the streams of one channel. */
   readonly id: string

@@ -61,7 +61,10 @@ test('a laptop shows every sample whole, below its file name', async () => {
 })
 
 describe('an old address', () => {
-  const kept = { 'tokens#roles': 'guides/permissions#roles' }
+  const kept = {
+    'history#bursts': 'operate/history#bursts',
+    'tokens#roles': 'guides/permissions#roles',
+  }
   const urlOf = (path) => `${url}docs/${path.replace(/(?=#|$)/, '.html')}`
   let page
 
