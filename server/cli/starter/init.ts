@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, realpathSync, rmSync, writeFileSync } from 'node
 import { join, resolve } from 'node:path'
 import { hashPassword } from '../../acl/password.ts'
 import { RespcastError } from '../../base/errors.ts'
-import { ROLE, starterUsers } from '../../config/starter/users.ts'
+import { ROLE, SAMPLE_CHANNELS, starterUsers } from '../../config/starter/users.ts'
 import { isCovered } from '../../config/warnings/glob-coverage.ts'
 import { SECRET_MODE } from '../../storage/files.ts'
 import { configurationText, HOOK_SECRET, SECRET, USERS } from './configuration.ts'
@@ -120,6 +120,8 @@ function nextSteps(
   const channel = quoted(
     isCovered('room:7', channels) ? 'room:7' : `${channels[0]?.replaceAll(/[*?]/g, '7')}`,
   )
+  // The ceiling would remove the role's channels, with a warning for each.
+  const hasRole = SAMPLE_CHANNELS.split(',').every((sample) => isCovered(sample, channels))
   const into = folder === '.' ? '' : `  cd ${folder}\n`
   return `Created ${CONFIGURATION}, ${USERS}, ${SECRET}, ${hook ? `${HOOK_SECRET}, ` : ''}${BACKEND_PASSWORD} and ${BACKEND_ENV}, readable by you only.${isIgnored ? ` A new ${GITIGNORE} keeps the secrets and state out of git.` : ''}
 To configure respcast/backend, start your backend with: node --env-file=${BACKEND_ENV}
@@ -135,7 +137,7 @@ ${into}  npx respcast ${CONFIGURATION}
 
 Mint a token for a browser, then publish a message:
 
-${into}  npx respcast token mint ${CONFIGURATION} --sub 42 --role ${ROLE} --channel ${channel}
+${into}  npx respcast token mint ${CONFIGURATION} --sub 42${hasRole ? ` --role ${ROLE}` : ''} --channel ${channel}
   npx respcast publish ${channel} hello ${CONFIGURATION} --user backend --password-file ${BACKEND_PASSWORD}
 `
 }

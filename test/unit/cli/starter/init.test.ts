@@ -97,6 +97,16 @@ test('its tokens log in, and may run what the client library sends', async () =>
   }
 })
 
+test.each([[[]], [['--channels', 'room:*']], [['--channels', '*']]])(
+  'with %j, the token that it suggests is minted without a warning',
+  async (flags) => {
+    const cwd = folderWith()
+    const { output } = await initIn(cwd, ...flags)
+    const words = /respcast token (mint .*)/.exec(output)[1].split(' ')
+    expect(await tokenIn(cwd, words)).toMatchObject({ code: 0, errors: '' })
+  },
+)
+
 test('no token is minted while its ceiling is off', async () => {
   const cwd = folderWith()
   await initIn(cwd)
