@@ -25,9 +25,15 @@ export class CallbackBudget {
    * Waits for a slot. The caller runs the callback, so that it has the `AsyncLocalStorage` of its own request.
    *
    * @param tenant Callbacks with the same one are likely to hang together.
+   * @param isEmptyHanded Reports whether the request would get 503 without this slot.
    * @returns Undefined if the request is shed, or has gone.
    */
-  async take(family: string, tenant: string, claimant: Claimant): Promise<Release | undefined> {
+  async take(
+    family: string,
+    tenant: string,
+    claimant: Claimant,
+    isEmptyHanded = (): boolean => true,
+  ): Promise<Release | undefined> {
     const { signal, sinceMs } = claimant
     if (signal.aborted) return undefined
     const lane = this.#lanes.get(family) ?? new Lane()
@@ -49,8 +55,9 @@ export class CallbackBudget {
     if (!release && lane.idleMs < CALLBACK_MS) {
       wait = new AbortController()
       await waitFor(wait, claimant)
-      // A family has gained slots only while its service is healthy, so its queue moves.
-      if (!wait.signal.aborted && lane.pace.growth > 0) await waitFor(wait, claimant)
+      // A family has gained slots only while its service is healthy. Its queue moves, so staying is faster than asking again.
+      const isMoving = typeof claimant.concurrency !== 'number' && lane.pace.growth > 0
+      if (!wait.signal.aborted && isMoving && isEmptyHanded()) await waitFor(wait, claimant)
     }
     if (!release) waiting.splice(waiting.indexOf(waiter), 1)
     return release
@@ -60,8 +67,12 @@ export class CallbackBudget {
     this.#tick?.cancel()
     this.#tick = undefined
     let census: Census | undefined
+    // Regular slots first, so that a family's extra ones give way to the others.
+    for (const kind of ['regular', 'extra'] as const)
+      for (const lane of this.#lanes.values())
+        while (lane.waiting.length > 0 && lane.admit((census ??= this.#census()), kind))
+          census = undefined
     for (const [family, lane] of this.#lanes) {
-      while (lane.waiting.length > 0 && lane.admit((census ??= this.#census()))) census = undefined
       if (lane.waiting.length > 0) this.#tick ??= after(TICK_MS, () => this.#admit())
       else if (lane.running.length === 0) this.#lanes.delete(family)
     }

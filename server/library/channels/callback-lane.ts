@@ -149,10 +149,9 @@ export class Lane {
   }
 
   /** Starts the next waiter. @returns False if there is no slot for any. */
-  admit(census: Census): boolean {
+  admit(census: Census, kind: 'regular' | 'extra'): boolean {
     const isProbe = this.idleMs >= PROBE_MS && this.running.length > 0
-    const regular = this.#nextRegular(census)
-    const waiter = regular ?? this.#nextExtra(census)
+    const waiter = kind === 'regular' ? this.#nextRegular(census) : this.#nextExtra(census)
     if (!waiter) return false
     const probes = isProbe ? this.running.filter(({ kind }) => kind === 'probe') : []
     if (probes.length >= MAX_PROBES)
@@ -162,7 +161,7 @@ export class Lane {
       owner: ownerOf(waiter),
       tenant: waiter.tenant,
       startMs: monotonicMs(),
-      kind: isProbe ? 'probe' : regular ? 'regular' : 'extra',
+      kind: isProbe ? 'probe' : kind,
       // Families may share a database, so another's growth is load too. The first samples are needed in any case.
       isUnloaded: this.timely < LIGHT_LOAD && (this.#started++ < LIGHT_LOAD || census.extra === 0),
       queuedUntilMs: census.timely < LIGHT_LOAD ? -Infinity : Infinity,
@@ -215,6 +214,8 @@ export class Lane {
     if (this.idleMs >= PROBE_MS) return this.#firstOf(this.waiting, census, () => true)
     const given = this.waiting[0]?.claimant.concurrency
     const concurrency = typeof given === 'number' ? given : DEFAULT_CONCURRENCY
+    // Timely callbacks in extra slots end soon, and leave their room to this one.
+    if (given === undefined && census.extra > 0 && census.total >= concurrency) return undefined
     const regular = this.running.filter(({ kind }) => kind !== 'extra')
     if (regular.length >= concurrency - census.regular) return undefined
     const ofUsers = tally(regular.map(({ user }) => user))

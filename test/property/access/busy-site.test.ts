@@ -249,6 +249,18 @@ describe('without concurrency, a route keeps to about 32 callbacks', () => {
     },
   )
 
+  test('when other families join one that has gained slots', async () => {
+    const site = new BusySite()
+    serve(site, () => sleep(200))
+    const pages = burst(site).slice(0, 100)
+    await pass(1.5)
+    for (const at of numbers(100))
+      pages.push(site.open(`v${at}`, [`${FAMILIES[1 + (at % 2)]}:${at}`]))
+    await pass(12)
+    expectLive(pages, 12)
+    expect(site.mostRunning).toBeLessThanOrEqual(34)
+  })
+
   test('when the database stalls', async () => {
     const site = new BusySite()
     serve(site, () => sleep(3000))

@@ -63,6 +63,19 @@ test.each([
   },
 )
 
+test.each([undefined, 8])(
+  'with concurrency %s, a request that has some channels waits no more than 5 s for the others',
+  async (concurrency) => {
+    const subscribe = (_user, { id }) =>
+      id === 'inbox' || new Promise((resolve) => setTimeout(resolve, 200, true))
+    let answered = 0
+    for (const user of names('user', 1200))
+      void ask(user, ['a:1', 'b:inbox'], { concurrency, subscribe }).then(() => answered++)
+    await pass(5.5)
+    await vi.waitFor(() => expect(answered).toBe(1200), { interval: 1 })
+  },
+)
+
 test("one user's requests leave room for another user in the same family", async () => {
   for (const _ of names('request', 20)) void ask('eve', names('a', 256))
   await pass(0)
