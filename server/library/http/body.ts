@@ -24,7 +24,9 @@ export function bodyOf(incoming: unknown, isShared = false): Body {
     return { unread: body && isShared ? chunksOf(body.getReader()) : ((body ?? []) as Chunks) }
   }
   const stream = Object(requestOf(incoming)) as ServerRequest & Chunks
-  if (stream.readableDidRead === false) return { unread: stream }
+  // The web adapter of h3 1 has a mock stream, which looks unread beside a parsed body.
+  const isParsed = stream !== incoming && node.body !== undefined && typeof node.body !== 'function'
+  if (stream.readableDidRead === false && !isParsed) return { unread: stream }
   const raw = [node.rawBody, node.body].find((each) => each instanceof Uint8Array)
   return { raw, ...('body' in node && { parsed: node.body }) }
 }

@@ -137,6 +137,7 @@ test.each([
   (raw) => ({ req: { raw }, body() {} }),
   (req) => ({ req, headers: req.headers }),
   h3Event,
+  () => ({ ...h3Event(new Response('')), body: { channels: ['a'] } }),
   (req) => (void req.text(), { req, headers: req.headers, body: { channels: ['a'] } }),
 ])('finds the request in the context of a framework (%#)', async (wrap) => {
   const response = await routeOf({ a: { subscribe: yes } })(wrap(tokenRequest(['a'])))
