@@ -103,24 +103,43 @@ describe('after a sign-in', () => {
   })
 
   test.each([
-    ['has seen that it did not end', ({ view }) => view.status, () => {}],
-    ['retries it', () => {}, ({ view }) => void view.retry()],
-  ])('another subscriber ends nothing if the page %s', async (_name, before, after) => {
+    ['has seen that it did not end', ({ view }) => view.status, other],
+    ['has seen that, and uses the same code', ({ view }) => view.status, (page) => page.listen()],
+    ['listens to its status', ({ view }) => view.addEventListener('status', () => {}), other],
+    ['retries it', () => {}, (page) => void (other(page), page.view.retry())],
+  ])('another subscriber ends nothing if the page %s', async (_name, before, subscribe) => {
     const page = await afterSignIn()
     await finished(page.client.connect())
     before(page)
-    other(page)
-    after(page)
+    await pass(0)
+    subscribe(page)
     expect(await page.delivered()).toEqual(['hello', 'hello'])
   })
 
-  test('a page that only shows the status, and subscribes again, gets each message once', async () => {
+  test('a page that subscribes again unless it is live gets each message once', async () => {
     const page = await afterSignIn()
-    page.view.addEventListener('status', () => page.view.status)
+    await finished(page.client.connect().then(() => page.view.status !== 'live' && other(page)))
+    expect(await page.delivered()).toEqual(['hello'])
+  })
+
+  test('a page that only shows the status, and subscribes again, gets each message once', async () => {
+    const world = new World()
+    const page = world.page(null)
+    const seen = []
+    const listen = () => {
+      const view = page.client.subscribe('doc:1', ({ data }) => seen.push(data))
+      view.addEventListener('status', () => view.status)
+    }
+    listen()
+    await pass(1)
+    page.user = 'ann'
     await finished(page.client.connect())
     await pass(1)
-    other(page)
-    expect(await page.delivered()).toEqual(['hello'])
+    listen()
+    await pass(1)
+    world.publish('doc:1', 'hello')
+    await pass(1)
+    expect(seen).toEqual(['hello'])
   })
 
   test('a later room with no listeners ends nothing', async () => {

@@ -113,6 +113,10 @@ export class Handle extends Target {
     return !this.isAwaited && !this.isBinding
   }
 
+  get hasStatusListener(): boolean {
+    return this.#parts.options.on?.status !== undefined || this.listened.has('status')
+  }
+
   get isBinding(): boolean {
     return this.#parts.options.showsDenial !== undefined
   }
@@ -123,8 +127,11 @@ export class Handle extends Target {
   }
 
   get status(): SubscriptionStatus {
-    // A listener reads it to show it.
-    this.isChecked ||= !this.#isEmitting
+    // A listener reads it to show it. A page that wants more than `pending` subscribes again at once.
+    if (!this.#isEmitting && this.wasRestarted && !this.isChecked) {
+      if (this.shown === 'live') this.isChecked = true
+      else queueMicrotask(() => (this.isChecked = !this.error))
+    }
     return this.shown
   }
 

@@ -54,14 +54,15 @@ export class Stranded<Held extends Handle> {
     }
     for (const other of handles) {
       const { error, atMs = 0 } = this.#restarted.get(other) ?? {}
-      if (!error || !other.isUnattended) continue
-      const isSoon = !other.wasReady || nowMs - atMs < SIGN_IN_MS
+      if (!error || !other.isUnattended || other.isChecked) continue
+      // A page that has heard of the restart may rely on it.
+      const isSoon = !other.hasStatusListener && (!other.wasReady || nowMs - atMs < SIGN_IN_MS)
       // Later, so that the caller can add its listeners first.
       queueMicrotask(() => {
         if (!handles.has(other) || !handles.has(handle) || !other.isUnattended) return
         // A page that subscribes whenever one has ended would do so again.
         other.isMuted = other.hasCodeOf(handle)
-        if ((isSoon && !other.isChecked) || other.isMuted) end(other, error)
+        if (isSoon || other.isMuted) end(other, error)
       })
     }
   }
