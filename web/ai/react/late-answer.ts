@@ -4,7 +4,7 @@ import { isMarked } from '../../../shared/protocol/answers/protocol.ts'
 import type { ChatState } from '../../../shared/protocol/answers/protocol.ts'
 
 /** Together they outlast a producer's heartbeat, which restores its entry at the latest. */
-const DELAYS_MS = [1000, 2000, 4000]
+const DELAYS_MS = [250, 1000, 2000, 4000]
 
 /** What {@link useLateAnswer} calls. Both must keep their identity between renders. */
 export interface Lookup {
@@ -24,6 +24,7 @@ export function useLateAnswer(question: string | undefined, { find, resume }: Lo
     const lookups = new AbortController()
     const { signal } = lookups
     void (async () => {
+      let isWaiting = false
       for (const delayMs of DELAYS_MS) {
         await sleep(delayMs, signal)
         if (signal.aborted) return
@@ -31,9 +32,12 @@ export function useLateAnswer(question: string | undefined, { find, resume }: Lo
         const response = await find(signal).catch(() => undefined)
         if (signal.aborted || !isMarked(response)) return
         const { state, messages } = response as ChatState
-        if (messages.at(-1)?.id !== question) return
-        if (state === 'running') return resume()
-        if (state !== 'idle') return
+        const isLast = messages.at(-1)?.id === question
+        // Without a wait, a stored answer may be one that the application has hidden.
+        const isAnswered = isWaiting && messages.at(-2)?.id === question
+        if (isAnswered || (isLast && state === 'running')) return resume()
+        isWaiting = isLast && state === 'idle'
+        if (!isWaiting) return
       }
     })()
     return () => lookups.abort()
