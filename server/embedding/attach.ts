@@ -10,10 +10,7 @@ import { hasUpgradeRouter } from './host/upgrades.ts'
 import type { AttachOptions } from './options.ts'
 import { checkOptions, runOn } from './run-on.ts'
 
-/**
- * Vite and Hono type their servers as unions with the HTTP/2 servers, so `checkServer` rejects those at run time. The overloads take it
- * as a type parameter, so that a wrapper for `node:http` alone is still a `typeof attach`.
- */
+/** Vite and Hono type their servers as unions with the HTTP/2 servers, so `checkServer` rejects those at run time. */
 type HostServer = Server | HttpsServer | Http2Server | Http2SecureServer
 
 /** The backend's methods, as on `app.respcast`. */
@@ -26,6 +23,7 @@ export interface AttachedRespcast extends RespcastMethods {
 export type AttachedWithChannels<Of extends AnyChannels> = WithChannels<RespcastMethods, Of> &
   Pick<AttachedRespcast, 'close'>
 
+/* oxlint-disable typescript/no-unnecessary-type-parameters -- With `Host`, a wrapper for `node:http` alone is still a `typeof attach`. */
 /** Runs Respcast on a server. This overload comes first for options of the type `any`. */
 export function attach<Host extends HostServer>(
   server: Host,
@@ -50,6 +48,7 @@ export function attach<Host extends HostServer>(
   server: Host,
   options?: AttachOptions,
 ): Promise<AttachedRespcast>
+/* oxlint-enable typescript/no-unnecessary-type-parameters */
 /** Last, because `Parameters<typeof attach>` takes this overload. */
 export function attach(
   server: Server | HttpsServer,

@@ -90,11 +90,6 @@ describe.each(PAGES)('%s', (path) => {
     expect(broken).toEqual([])
   })
 
-  if (/^docs\/(start|guides)\//.test(path))
-    test('leaves look-up to the reference', () => {
-      expect(anchorsOf(page)).not.toContain('reference')
-    })
-
   test('has configurations of directives that exist, with values that are good', () => {
     const refused: string[] = []
     for (const [, block = ''] of page.matchAll(/^```conf\n(.*?)^```$/gms)) {
@@ -110,6 +105,11 @@ describe.each(PAGES)('%s', (path) => {
     }
     expect(refused).toEqual([])
   })
+})
+
+test('no guide has a heading "Reference"', () => {
+  const guides = DOCS.filter((path) => /^docs.(start|guides)/.test(path))
+  expect(guides.filter((path) => anchorsOf(read(path)).includes('reference'))).toEqual([])
 })
 
 test('docs/README.md links to every page, and README.md links to it', () => {

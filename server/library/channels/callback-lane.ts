@@ -153,7 +153,7 @@ export class Lane {
     const isProbe = this.idleMs >= PROBE_MS && this.running.length > 0
     const waiter = kind === 'regular' ? this.#nextRegular(census) : this.#nextExtra(census)
     if (!waiter) return false
-    const probes = isProbe ? this.running.filter(({ kind }) => kind === 'probe') : []
+    const probes = isProbe ? this.running.filter((each) => each.kind === 'probe') : []
     if (probes.length >= MAX_PROBES)
       this.running = this.running.filter((each) => each !== probes[0])
     const slot: Slot = {
