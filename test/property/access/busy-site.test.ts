@@ -243,9 +243,9 @@ describe('without concurrency, a route keeps to about 32 callbacks', () => {
       const site = new BusySite()
       serve(site, () => sleep(200))
       const pages = burst(site, names)
-      await pass(7)
-      expectLive(pages, 7)
-      expect(site.mostRunning).toBeLessThanOrEqual(36)
+      await pass(7.5)
+      expectLive(pages, 7.5)
+      expect(site.mostRunning).toBe(32)
     },
   )
 
