@@ -20,8 +20,18 @@ export const CONFIGURATION = 'respcast.conf'
 /** The name of the file with the password of the user `backend`. */
 export const BACKEND_PASSWORD = 'backend-password'
 
+/** The runbooks have operators save this file in the folder. */
+const ADMIN_PASSWORD = 'admin-password'
+
 /** The ACL file is among the secrets: it has unsalted password hashes, and the server rewrites it. */
-const IGNORE_LINES = ignoreLines([SECRET, HOOK_SECRET, BACKEND_PASSWORD, BACKEND_ENV, `${USERS}*`])
+const IGNORE_LINES = ignoreLines([
+  SECRET,
+  HOOK_SECRET,
+  BACKEND_PASSWORD,
+  ADMIN_PASSWORD,
+  BACKEND_ENV,
+  `${USERS}*`,
+])
 
 /**
  * `respcast init [folder] [flags]`.

@@ -48,7 +48,7 @@ async function addState(cwd: string): Promise<void> {
     expect.arrayContaining(['token.log', 'token-audit.log', 'history.snapshot']),
   )
   const rare = `token.log.tmp-0a token-audit.log.1 token-audit.admin.log history.snapshot.unused-1
-    users.acl.0a.bak 1/token.log 12/token-audit.log 12/respcast.lock.3`
+    admin-password users.acl.0a.bak 1/token.log 12/token-audit.log 12/respcast.lock.3`
   addFiles(cwd, Object.fromEntries(rare.split(/\s+/).map((name) => [name, ''])))
 }
 
