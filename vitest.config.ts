@@ -52,12 +52,16 @@ const BUILT_CLIENT = {
 /** These count fake timers. In a shared worker, a real timer of an earlier file can fire meanwhile and add one. */
 const ISOLATED = [
   'test/unit/{library,web/ai}/stream/*.test.ts',
+  // It counts the long polls of the process.
+  'test/unit/library/answers/changes.test.ts',
+]
+
+/** The same, and too costly for `npm test`. */
+const SLOW_ISOLATED = [
   'test/property/stream.test.ts',
   'test/property/access/{app-defaults,sign-in,tabs}.test.ts',
   // It replaces the timers of the process.
   'test/property/client-model.test.ts',
-  // It counts the long polls of the process.
-  'test/unit/library/answers/changes.test.ts',
   // It fills the budget of the process.
   'test/unit/library/channels/callback-budget.test.ts',
 ]
@@ -68,10 +72,15 @@ const CPU_BOUND = alone(1, availableParallelism())
 /** Builds nothing: `dist/` may be stale or missing. Vitest runs the setup of a project only if one of its files is selected. */
 const FROM_SOURCES = { ...CPU_BOUND, globalSetup: [] }
 
-/** Too costly for `npm test`: they start servers, or run large cross products or long simulations. */
+/** Too costly for `npm test`: they start servers, fill limits, wait for real timers, or run large cross products or long simulations. */
 const SLOW = [
   'test/property/{answers,channel-access,history,hook-failures,outbox-pipeline,revocation-checker}.test.ts',
+  'test/property/{control-checker,history-checker,presence,revocation-victims}.test.ts',
   'test/unit/{config/sources,embed,history/growth,library/transport}.test.ts',
+  'test/unit/{acl/many-rules,client/guests,client/public-limits,command/guards/audit,history/bursts,presence/graces}.test.ts',
+  'test/unit/token/{revoke/holders,revoke/log,revoke/merge,revoke/quota,session/reviews}.test.ts',
+  'test/unit/web/{ai/transport,client/scenarios/recovery-times,testing/test-hooks}.test.ts',
+  'test/unit/web/bindings/{store/channel-store-history,store/session,svelte/index,svelte/provider,vue/index}.test.ts',
 ]
 
 /** Slow, and on fake timers. */
@@ -118,7 +127,7 @@ export default defineConfig({
     },
     projects: [
       project('quick', ['unit', 'property'], {
-        exclude: [...defaultExclude, ...ISOLATED, ...SLOW, ACCESS_PROMISES],
+        exclude: [...defaultExclude, ...ISOLATED, ...SLOW, ...SLOW_ISOLATED, ACCESS_PROMISES],
         ...FROM_SOURCES,
       }),
       project('quick:isolated', [], { include: ISOLATED, isolate: true, ...FROM_SOURCES }),
@@ -133,7 +142,10 @@ export default defineConfig({
         ],
         exclude: [...defaultExclude, EMBED],
       }),
-      project('integration:isolated', [], { include: [ACCESS_PROMISES, EMBED], isolate: true }),
+      project('integration:isolated', [], {
+        include: [ACCESS_PROMISES, EMBED, ...SLOW_ISOLATED],
+        isolate: true,
+      }),
       project('integration:built', [], {
         ...BUILT_CLIENT,
         include: [
@@ -155,7 +167,7 @@ export default defineConfig({
         exclude: RELEASE_PROJECTS.flatMap(({ test }) => test.include ?? []),
       }),
       project('release:properties', ['property'], {
-        exclude: ISOLATED,
+        exclude: SLOW_ISOLATED,
         isolate: true,
         env: { RESPCAST_PROPERTY_SCALE: '4' },
         testTimeout: 240_000,
