@@ -116,9 +116,15 @@ describe('after a sign-in', () => {
     expect(await page.delivered()).toEqual(['hello', 'hello'])
   })
 
+  test('another subscriber ends nothing in the tick in which the page has checked it', async () => {
+    const page = await afterSignIn()
+    await finished(page.client.connect().then(() => page.view.status !== 'ended' && other(page)))
+    expect(await page.delivered()).toEqual(['hello', 'hello'])
+  })
+
   test('a page that subscribes again unless it is live gets each message once', async () => {
     const page = await afterSignIn()
-    await finished(page.client.connect().then(() => page.view.status !== 'live' && other(page)))
+    await finished(page.client.connect().then(() => page.view.status !== 'live' && page.listen()))
     expect(await page.delivered()).toEqual(['hello'])
   })
 

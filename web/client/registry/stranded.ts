@@ -62,7 +62,7 @@ export class Stranded<Held extends Handle> {
         if (!handles.has(other) || !handles.has(handle) || !other.isUnattended) return
         // A page that subscribes whenever one has ended would do so again.
         other.isMuted = other.hasCodeOf(handle)
-        if (isSoon || other.isMuted) end(other, error)
+        if ((isSoon && !other.isChecked) || other.isMuted) end(other, error)
       })
     }
   }
