@@ -214,8 +214,9 @@ export class Lane {
     if (this.idleMs >= PROBE_MS) return this.#firstOf(this.waiting, census, () => true)
     const given = this.waiting[0]?.claimant.concurrency
     const concurrency = typeof given === 'number' ? given : DEFAULT_CONCURRENCY
-    // Timely callbacks in extra slots end soon, and leave their room to this one.
-    if (given === undefined && census.extra > 0 && census.total >= concurrency) return undefined
+    // Timely callbacks in extra slots end soon, and leave their room to this one. A family that hangs does not wait for that.
+    const isFull = given === undefined && census.extra > 0 && census.total >= concurrency
+    if (isFull && this.idleMs < CALLBACK_MS) return undefined
     const regular = this.running.filter(({ kind }) => kind !== 'extra')
     if (regular.length >= concurrency - census.regular) return undefined
     const ofUsers = tally(regular.map(({ user }) => user))

@@ -261,6 +261,19 @@ describe('without concurrency, a route keeps to about 32 callbacks', () => {
     expect(site.mostRunning).toBeLessThanOrEqual(34)
   })
 
+  test('but a burst does not shed a family whose only callback hangs', async () => {
+    const site = new BusySite()
+    site.lookup = ({ step, org }) =>
+      step === 'subscribe' && (org === 'ill' ? TROUBLES.hangs() : sleep(200))
+    site.open('bob', ['room:0'], 'ill').close()
+    await pass(3)
+    burst(site)
+    await pass(2.3)
+    const page = site.open('ann', ['room:1'], 'well')
+    await pass(1)
+    expectLive([page], 1)
+  })
+
   test('when the database stalls', async () => {
     const site = new BusySite()
     serve(site, () => sleep(3000))
