@@ -107,6 +107,22 @@ describeInChromium('<respcast-channel> with Turbo', (browser) => {
     },
   )
 
+  test('does not repeat a reload that gets 401 without its header', async () => {
+    const slow = gate()
+    const headers = new Set()
+    const site = await start({
+      answer(_each, request) {
+        headers.add(request.headers['respcast-reload'])
+        return slow.pass({ status: 401 })
+      },
+    })
+    await slow.reached
+    site.user = null
+    slow.open()
+    await site.assertStatus('denied')
+    expect([...headers]).toEqual(['true'])
+  })
+
   test('gives Turbo nothing without the attribute', async () => {
     const site = await start({ attribute: '' })
     await site.assertStatus('live')

@@ -87,7 +87,9 @@ export async function fetchStream(url: string, rejected: () => unknown): Promise
     ...(new URL(url, document.baseURI).origin === origin && { 'respcast-reload': 'true' }),
   }).catch(() => undefined)
   // A view may prefer HTML whenever it is accepted, reject a list of types, or redirect to an origin that rejects the header.
-  const response = first && isStream(first) ? first : await get({ accept: STREAM_TYPE })
+  // A 401 is final: without the header, Rails would redirect the next login to this URL.
+  const isFinal = first && (isStream(first) || first.status === 401)
+  const response = isFinal ? first : await get({ accept: STREAM_TYPE })
   if (isStream(response)) return response.text()
   const type = response.headers.get('content-type')
   if (response.redirected || [401, 403].includes(response.status)) rejected()
