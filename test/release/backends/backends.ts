@@ -140,6 +140,7 @@ with transaction.atomic():
     hasDotenv: true,
     async install(folder, { RESPCAST_URL, REDIS_URL }, printedByInit) {
       copyApplication('Laravel', folder)
+      edit(join(folder, 'config/database.php'), "'DEFERRED'", inlineCode("'IMMEDIATE'"))
       writeFileSync(join(folder, 'respcast.env'), printedByInit)
       await run(folder, 'sh', ['-c', commandsOf('dotenv').join('\n')])
       edit(join(folder, '.env'), 'http://localhost:8080', RESPCAST_URL)
