@@ -1,12 +1,10 @@
 import { BackendError, badArgument } from '../../shared/operations/error.ts'
 import type { CallOptions, OperationMethods } from '../../shared/operations/methods.ts'
-import type { Snapshot } from '../../shared/protocol/snapshot.ts'
+import { unknownPosition, type Snapshot } from '../../shared/protocol/snapshot.ts'
 import { wallMs } from '../../shared/base/clock.ts'
 
 /** A page is waiting, and can render without a position. */
 const TIMEOUT_MS = 1000
-/** No server has this epoch, so following from it starts with a gap, at which the page loads a new snapshot. */
-const UNKNOWN_EPOCH = 1
 
 /** Takes a channel's position and then loads its state, so that no message falls between the two. It also works during an outage. */
 export type SnapshotMethod = <Value>(
@@ -27,8 +25,7 @@ export function snapshotMethod(
       (error: unknown) => {
         if (!(error instanceof BackendError && error.retry)) throw error
         log(error)
-        // A page recognizes a new snapshot by its position.
-        return `${UNKNOWN_EPOCH}-${wallMs()}`
+        return unknownPosition(wallMs())
       },
     )
     return { from, initial: await load() }

@@ -2,6 +2,8 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { channelStore } from '../../../web/bindings/store/channel-store.ts'
 import { backendAt, backendDirectives } from '../../support/application/backend-library.ts'
 import { connectBrowser } from '../../support/client/browser-client.ts'
+import { historyBed } from '../../support/client/client-bed.ts'
+import { opener } from '../../support/wire/opened.ts'
 import { freePort } from '../../support/network/free-port.ts'
 import {
   embedIn,
@@ -9,6 +11,8 @@ import {
   serve,
   TOKEN,
 } from '../../support/application/host-application.ts'
+
+const open = opener()
 
 async function start() {
   const app = hostApplication()
@@ -74,6 +78,41 @@ test.each(['library', 'plugin', 'outage'])(
     ])
   },
 )
+
+test.each([
+  [1, 2],
+  [Infinity, 3],
+])('a gap is filled although %d snapshots have no position', async (failures, calls) => {
+  const warn = vi.spyOn(console, 'warn').mockReturnValue()
+  onTestFinished(() => warn.mockRestore())
+  const bed = await historyBed(open, 'room:* count 2')
+  const [client, other] = [bed.client(), bed.client()]
+  await other.connect()
+  const unreachable = backendAt(`http://127.0.0.1:${await freePort()}`)
+  const rows = []
+  const post = (...texts) => rows.push(...texts) && bed.publish('room:7', ...texts)
+  let asked = 0
+  const load = async () =>
+    asked++ < failures
+      ? unreachable.snapshot('room:7', () => [...rows], { timeoutMs: 100 })
+      : { from: await other.position(), initial: [...rows] }
+  const store = channelStore(client, 'room:7', {
+    from: await other.position(),
+    initial: [],
+    codec: 'text',
+    itemKey: (text) => text,
+    onGap: () => void load().then((fresh) => store.offer(fresh)),
+  })
+  store.subscribe(() => undefined)
+  await post('a')
+  await expect.poll(() => store.snapshot().value).toEqual(['a'])
+  client.disconnect()
+  await post('b', 'c', 'd', 'e')
+  client.retry()
+  await expect.poll(() => asked).toBe(calls)
+  await post('f')
+  await expect.poll(() => store.snapshot().value.join('')).toBe('abcdef')
+})
 
 test.each([
   ['news', () => [], 'NOHISTORY'],

@@ -1,5 +1,6 @@
 import { parsePosition } from '../../../shared/protocol/position.ts'
 import type { Position } from '../../../shared/protocol/position.ts'
+import { isUnknownPosition } from '../../../shared/protocol/snapshot.ts'
 import { isAfter } from '../../client/subscription/cursor.ts'
 import type { From } from '../../client/subscription/cursor.ts'
 
@@ -67,10 +68,13 @@ export class GapRecovery<Value> {
     if (!this.#hole) return undefined
     const { offered } = this
     const position = positionOf(offered.from)
+    // Such an answer to `onGap` only looks old. Ignoring it would leave the hole, and ask for no other.
+    const isUnordered =
+      position && isUnknownPosition(position) && offered.from !== this.#hole.offered
     const isDue = position
       ? offered.initial !== undefined &&
         offered.from !== this.#used &&
-        !isAfter(this.#floor, position)
+        (isUnordered || !isAfter(this.#floor, position))
       : reloadOnGap && hasPast(offered.from) && !this.#hole.isReloaded
     return isDue ? offered : undefined
   }
@@ -97,7 +101,7 @@ export class GapRecovery<Value> {
     // A snapshot from before the gap is no answer to `onGap`, which is still to come.
     const isAnswer = from !== hole.offered
     const isOlder = isAfter(positionOf(hole.end), position)
-    if (isOlder) this.#floor = position
+    if (isOlder && !isUnknownPosition(position)) this.#floor = position
     return {
       next: isOlder ? { from: hole.end, initial, isPartial: true } : undefined,
       asksAgain: isAnswer && hole.reminders++ < MAX_REMINDERS,
