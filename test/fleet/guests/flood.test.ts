@@ -15,7 +15,8 @@ import { eventually } from '../../support/upstream/real-fleet.ts'
 import { opener } from '../../support/wire/opened.ts'
 import { connectWebSocket } from '../../support/wire/resp-client.ts'
 
-const MAXMEMORY = 25 * 1_048_576
+/** Small enough for every flood to fill Redis 7.0 too. */
+const MAXMEMORY = 22 * 1_048_576
 const STATE = 's'.repeat(500)
 const NEARLY_FULL = 'the upstream is nearly full'
 
