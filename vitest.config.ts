@@ -41,6 +41,8 @@ const IN_CHROMIUM = { globalSetup: [PREPARE, 'test/browser/shared-chromium.ts'] 
 /** For the client's tests that use only its exports: the built files take the place of the sources. */
 const BUILT_CLIENT = {
   setupFiles: 'test/support/assert-built-client.ts',
+  // Its entries ignore `alias`, so another project's would mix the sources with the built files.
+  experimental: { fsModuleCache: false },
   alias: Object.entries({ '(index|errors)': 'client', 'fallback/fallback': 'fallback' }).map(
     ([source, built]) => ({
       find: new RegExp(`^.*/web/client/${source}\\.ts$`),
