@@ -160,7 +160,11 @@ test.each([
 
 test('guests cannot fill an upstream of which the application has most, with one key that expires', async () => {
   const site = await start({}, 'volatile-lru')
-  for (const at of range(150)) await site.redis.set(`data:${at}`, 'a'.repeat(100_000))
+  // With the tenth that pages can always have, this stays below the 90 % at which users are rejected.
+  for (let at = 0; site.application.peakShare < 0.73; at++) {
+    await site.redis.set(`data:${at}`, 'a'.repeat(100_000))
+    await site.write()
+  }
   await site.redis.set('lock', 'a', 'EX', 3600)
   const { isRejected } = await flood(
     site,
