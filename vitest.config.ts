@@ -74,10 +74,10 @@ const CPU_BOUND = alone(1, availableParallelism())
 /** Builds nothing: `dist/` may be stale or missing. Vitest runs the setup of a project only if one of its files is selected. */
 const FROM_SOURCES = { ...CPU_BOUND, globalSetup: [] }
 
-/** Too costly for `npm test`: they start servers, fill limits, wait for real timers, or run large cross products or long simulations. */
+/** Too costly for `npm test`: they start servers, fill limits, wait for real timers, or run large cross products. */
 const SLOW = [
-  'test/property/{answers,channel-access,history,hook-failures,outbox-pipeline,revocation-checker}.test.ts',
-  'test/property/{control-checker,history-checker,presence,revocation-victims}.test.ts',
+  'test/unit/{auth/login,cli/command-lines,cli/saved-files,cli/starter/init,command/dispatch}.test.ts',
+  'test/unit/{delivery/compression,history/snapshot/snapshot-file,shared/operations/access-tasks}.test.ts',
   'test/unit/{config/sources,embed,history/growth,library/transport}.test.ts',
   'test/unit/{acl/many-rules,client/guests,client/public-limits,command/guards/audit,history/bursts,presence/graces}.test.ts',
   'test/unit/token/{revoke/holders,revoke/log,revoke/merge,revoke/quota,session/reviews}.test.ts',
@@ -128,21 +128,16 @@ export default defineConfig({
       reporter: ['text-summary', 'html'],
     },
     projects: [
-      project('quick', ['unit', 'property'], {
-        exclude: [...defaultExclude, ...ISOLATED, ...SLOW, ...SLOW_ISOLATED, ACCESS_PROMISES],
+      project('quick', ['unit'], {
+        exclude: [...defaultExclude, ...ISOLATED, ...SLOW, ...SLOW_ISOLATED],
         ...FROM_SOURCES,
       }),
       project('quick:isolated', [], { include: ISOLATED, isolate: true, ...FROM_SOURCES }),
       project('quick:e2e', ['e2e'], CPU_BOUND),
 
       project('integration', [], {
-        include: [
-          'test/{integration,compatibility}/**/*.test.ts',
-          ...SLOW,
-          // Also in `quick`, where it may miss the routes that serve `dist/`.
-          'test/property/fuzz.test.ts',
-        ],
-        exclude: [...defaultExclude, EMBED],
+        include: ['test/{integration,compatibility,property}/**/*.test.ts', ...SLOW],
+        exclude: [...defaultExclude, ACCESS_PROMISES, EMBED, ...SLOW_ISOLATED],
       }),
       project('integration:isolated', [], {
         include: [ACCESS_PROMISES, EMBED, ...SLOW_ISOLATED],
