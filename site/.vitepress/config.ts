@@ -5,7 +5,6 @@ import { checkAnchors } from './anchors.ts'
 import { writeLlmsText } from './llms.ts'
 import { diagrams, fileNames, literalCode, repositoryLinks } from './markdown.ts'
 import { HOME, INDEX, read, ROOT, SECTIONS } from './pages.ts'
-import { sectionRedirect, writeRedirects } from './redirects.ts'
 import { SEARCH } from './search.ts'
 
 const { description, version } = JSON.parse(read('package.json')) as {
@@ -60,13 +59,8 @@ export default defineConfig({
     // Mermaid and the search index are large, and load on demand.
     build: { chunkSizeWarningLimit: 2000 },
   },
-  transformHead({ pageData }) {
-    const script = sectionRedirect(pageData.relativePath)
-    return script === undefined ? [] : [['script', {}, script]]
-  },
   buildEnd({ outDir, site }) {
     checkAnchors(outDir, site.base)
     writeLlmsText(outDir)
-    writeRedirects(outDir)
   },
 })

@@ -2,8 +2,7 @@ import { appendFileSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import fastifyStatic from '@fastify/static'
 import fastify from 'fastify'
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { MOVED_PAGES, MOVED_SECTIONS } from '../../../site/.vitepress/moved.ts'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { PAGES, read } from '../../../site/.vitepress/pages.ts'
 import { complaintsOf, launchChromium } from '../../browser/chromium.ts'
 import { folderWith } from '../../support/folder.ts'
@@ -58,32 +57,6 @@ test('a laptop shows every sample whole, below its file name', async () => {
     const names = read(path).match(/(?<=^\*\*`)[^`]+(?=`\*\*\n\n```)/gm) ?? []
     expect(await page.locator('.file-name').allInnerTexts()).toEqual(names)
   }
-})
-
-describe('an old address', () => {
-  const kept = {
-    'history#bursts': 'operate/history#bursts',
-    'tokens#roles': 'guides/permissions#roles',
-  }
-  const urlOf = (path) => `${url}docs/${path.replace(/(?=#|$)/, '.html')}`
-  let page
-
-  beforeAll(async () => {
-    const browser = await launchChromium()
-    page = await browser.newPage()
-    return () => browser.close()
-  })
-
-  test.each(Object.entries({ ...MOVED_PAGES, ...MOVED_SECTIONS, ...kept }))(
-    '%s leads to %s',
-    async (from, to) => {
-      await page.goto(urlOf(from), { waitUntil: 'commit' })
-      await page.waitForURL(urlOf(to))
-      const [, id] = to.split('#')
-      await page.locator(id ? `main [id="${id}"]` : 'main h1').waitFor()
-      expect(page.url()).toBe(urlOf(to))
-    },
-  )
 })
 
 test.each([
