@@ -1,17 +1,15 @@
 /**
- * Bundles pages that only subscribe with Vite, beside 0.4.0 and socket.io-client. Reports the gzipped size of what they load at first
+ * Bundles pages that only subscribe with Vite, beside socket.io-client. Reports the gzipped size of what they load at first
  * and on demand, and their contents. React itself is not counted. Then reports the size of the element's script and of both tarballs.
  *
- * `npm run measure -- size [--files --against DIR]`. `--files` lists source files instead of parts. `--against` takes the build in
- * another directory instead of 0.4.0.
+ * `npm run measure -- size [--files --against DIR]`. `--files` lists source files instead of parts. `--against` adds the build in
+ * another directory.
  */
 import { execFileSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { SourceMap } from 'node:module'
-import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { extractCommit } from '../../compatibility/support/commits.ts'
 import { bundlePage, gzippedBytes, SUBSCRIBING_PAGES } from '../../support/client/bundled-page.ts'
 import type { BundledPage } from '../../support/client/bundled-page.ts'
 import { ROOT } from '../../support/process.ts'
@@ -23,7 +21,7 @@ const SOCKET_IO_PAGE = `
 
 /** A source file belongs to the first part that matches. */
 const PARTS = Object.entries({
-  'Tokens and authorize': /token|access|follow-channels|published-names|compat\//,
+  'Tokens and authorize': /token|access|follow-channels|published-names/,
   'Connection and reconnects': /connection\/|browser-environment|close-codes|backoff/,
   'History and resuming': /subscription\/(cursor|feed|follow|history|past)|position|outages/,
   'Events, lists and latest':
@@ -82,23 +80,11 @@ function sizesOf(page: BundledPage): Map<string, number> {
   ])
 }
 
-function buildRelease(): string {
-  const cwd = mkdtempSync(join(tmpdir(), 'respcast-size-'))
-  process.once('exit', () => rmSync(cwd, { recursive: true }))
-  extractCommit('47f8fe20', cwd)
-  symlinkSync(join(ROOT, 'node_modules'), join(cwd, 'node_modules'), 'junction')
-  execFileSync(process.execPath, ['scripts/ensure-built.mjs', 'bindings'], { cwd, stdio: 'pipe' })
-  return cwd
-}
-
-const other = resolve(values.against ?? buildRelease())
 const columns = new Map<string, Map<string, number>>()
 for (const [name, source] of Object.entries(SUBSCRIBING_PAGES).toReversed()) {
   columns.set(name, sizesOf(await bundlePage(source)))
-  columns.set(
-    `${name}, ${values.against ? 'other build' : '0.4.0'}`,
-    sizesOf(await bundlePage(source, other)),
-  )
+  if (values.against)
+    columns.set(`${name}, other build`, sizesOf(await bundlePage(source, resolve(values.against))))
 }
 columns.set('Socket.IO', sizesOf(await bundlePage(SOCKET_IO_PAGE)))
 

@@ -1,5 +1,5 @@
 /**
- * The APIs that the manual teaches, over a network with latency and in front of Valkey, beside Socket.IO, node-redis and Respcast 0.4.0.
+ * The APIs that the manual teaches, over a network with latency and in front of Valkey, beside Socket.IO and node-redis.
  *
  * `npm run bench -- network [--only PARTS] [--runs 3] [--seconds 5] [--against DIR] [--screenshots DIR]`. Separate parts with `|`:
  *
@@ -8,14 +8,10 @@
  * - `memory`: Valkey's memory for each remembered id
  * - `cursor`: the lag of a cursor between two React pages. `--screenshots` saves the second page.
  *
- * It builds 0.4.0 from git, unless `--against` names another built checkout. It needs Linux, `taskset`, Valkey and Chromium.
+ * `--against` adds another built checkout. It needs Linux, `taskset`, Valkey and Chromium.
  */
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
+import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { buildServer } from '../../compatibility/support/commits.ts'
-import { run } from '../../support/programs/packaged.ts'
 import { ROOT } from '../../support/process.ts'
 import { select } from '../contenders.ts'
 import { cursorTable } from './cursor.ts'
@@ -36,15 +32,6 @@ const { values } = parseArgs({
 const [runs, seconds] = [Number(values.runs), Number(values.seconds)]
 if (!(runs > 0 && seconds > 0)) throw new Error('--runs and --seconds must be positive numbers')
 
-async function otherBuild(): Promise<Build> {
-  if (values.against !== undefined) return { name: 'Other build', root: resolve(values.against) }
-  const root = mkdtempSync(join(tmpdir(), 'respcast-release-'))
-  process.once('exit', () => rmSync(root, { recursive: true, force: true }))
-  await buildServer('47f8fe20', root)
-  await run(root, process.execPath, ['scripts/ensure-built.mjs', 'client', 'bindings'])
-  return { name: '0.4.0', root }
-}
-
 const parts = select(
   [
     { name: 'round-trips', table: () => roundTripTable(products, runs) },
@@ -54,7 +41,8 @@ const parts = select(
   ],
   values.only,
 )
-const builds = [{ name: 'Respcast', root: ROOT }, await otherBuild()]
+const builds: Build[] = [{ name: 'Respcast', root: ROOT }]
+if (values.against) builds.push({ name: 'Other build', root: resolve(values.against) })
 const products = [...builds.map(respcastOf), SOCKET_IO]
 console.log(`Node.js ${process.version}. Cells show the median and range of ${runs} runs.\n`)
 for (const { table } of parts) console.log(await table())
