@@ -109,7 +109,7 @@ const RELEASE_PROJECTS = [
     ...alone(2, 2),
   }),
   project('release:image', ['release/image'], { ...FROM_TARBALLS, hookTimeout: 900_000 }),
-  project('release:compatibility', ['release/compatibility']),
+  project('release:upgrade', ['release/upgrade'], FROM_TARBALLS),
   project('release:access', ['release/access']),
   project('release:browser', ['release/browser'], { ...IN_CHROMIUM, ...alone(2, 2) }),
   project('release:engines', ['release/engines'], alone(2, 2)),

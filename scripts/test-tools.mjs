@@ -190,7 +190,7 @@ const TOOLS = {
   'release:tools': [...others, postgres],
   'release:languages': others,
   'release:packages': others,
-  'release:compatibility': [chromium, upstream, program('git'), program('python3')],
+  'release:upgrade': [chromium, upstream, program('git')],
   'release:hosts': [upstream, chromium, program('git'), program('ps', 'procps')],
   'release:stacks': [upstream, chromium],
   'release:access': [upstream, program('curl'), program('zsh')],

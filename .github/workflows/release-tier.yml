@@ -36,7 +36,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
-          # The rolling upgrades build earlier releases from the history.
+          # The upgrade test builds the previous release from the history.
           fetch-depth: 0
       # In a container the checkout belongs to another user, and git rejects it.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"

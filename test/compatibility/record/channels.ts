@@ -47,7 +47,6 @@ const MEMBERS: readonly Member[] = [
 export async function playChannels(
   servers: readonly Server[],
   upstream: { readonly port: number },
-  hasApi: boolean,
 ): Promise<Omit<RecordedChannels, 'dumpedAtMs'>> {
   let turn = 0
   const next = (): Server => servers[turn++ % servers.length] as Server
@@ -70,11 +69,9 @@ export async function playChannels(
     await recorded()
   }
   await next().run('XTRIM', 'chat:trimmed', 'MAXLEN', '0')
-  if (hasApi) {
-    await next().run('PUBLISH', 'chat:1', 'deleted')
-    await recorded()
-    await next().run('XDEL', 'chat:1', await position())
-  }
+  await next().run('PUBLISH', 'chat:1', 'deleted')
+  await recorded()
+  await next().run('XDEL', 'chat:1', await position())
   await next().run('PUBLISH', 'chat:1', 'from a password user')
   await recorded()
   await askNode(upstream, 'PUBLISH', 'chat:1', 'from a backend')

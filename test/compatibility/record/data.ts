@@ -17,7 +17,6 @@ import { playScenario, PROBES, SETTINGS } from './scenario.ts'
 export async function recordData(recording: Recording): Promise<void> {
   await recordStandalone(recording, 'acl-file', {})
   await recordStandalone(recording, 'user-lines', { userLines: true })
-  if (!recording.hasGateways) return
   await recordGateways(recording, 'unsigned', {})
   await recordGateways(recording, 'signed', { signed: true })
 }
@@ -28,13 +27,9 @@ async function recordStandalone(
   options: DirectoryOptions,
 ): Promise<void> {
   const dir = newFolder(recording)
-  createDataDirectory(dir, {
-    ...options,
-    hasHistory: recording.hasHistory,
-    merges: recording.hasRecheck,
-  })
-  const server = await startProcess(recording.root, { dir, skipWarmUp: false })
-  await playScenario([server], recording)
+  createDataDirectory(dir, { ...options, hasHistory: true, merges: true })
+  const server = await startProcess(recording.root, { dir })
+  await playScenario([server])
   await server.run('CONFIG', 'SET', ...Object.entries(SETTINGS).flat())
   await server.run('CONFIG', 'REWRITE')
   if (!options.userLines) await server.run('ACL', 'SAVE')
@@ -52,34 +47,22 @@ async function recordGateways(
     const dirs = [newFolder(recording), newFolder(recording)] as const
     const servers: Server[] = []
     for (const [at, dir] of dirs.entries()) {
-      createDataDirectory(dir, {
-        ...options,
-        hasHistory: recording.hasHistory,
-        merges: recording.hasRecheck,
-        expires: recording.hasRecheckChannel,
-      })
+      createDataDirectory(dir, { ...options, hasHistory: true, merges: true, expires: true })
       const { root } = recording
       servers.push(
         await startProcess(root, { dir, upstreamPort: upstream.port, name: `gw-${at + 1}` }),
       )
     }
-    await playScenario(servers, recording)
-    const floors = recording.hasRecheckChannel
-      ? await playFloors(servers[0] as Server, upstream)
-      : undefined
-    const channels = recording.hasHistory
-      ? await playChannels(servers, upstream, recording.hasApi)
-      : undefined
+    await playScenario(servers)
+    const floors = await playFloors(servers[0] as Server, upstream)
+    const channels = await playChannels(servers, upstream)
     const target = join(recording.target, 'gateway', name)
-    if (recording.hasPublishIds)
-      writeJson(join(target, 'publish-ids.json'), await playPublishIds(servers, upstream))
+    writeJson(join(target, 'publish-ids.json'), await playPublishIds(servers, upstream))
     for (const server of servers) await server.run('CLIENT', 'KILL', 'USER', 'publisher')
     for (const server of servers) await server.stop()
     writeJson(join(target, 'upstream.json'), await dumpKeys(upstream))
-    if (channels) {
-      const recorded: RecordedChannels = { dumpedAtMs: Date.now(), ...channels, floors }
-      writeJson(join(target, 'channels.json'), recorded)
-    }
+    const recorded: RecordedChannels = { dumpedAtMs: Date.now(), ...channels, floors }
+    writeJson(join(target, 'channels.json'), recorded)
     await saveDirectory(recording, dirs[0], target, upstream.port)
   } finally {
     await upstream.stop()
@@ -88,17 +71,17 @@ async function recordGateways(
 
 /** Copies the files, then restarts the release on the originals and records its answers. */
 async function saveDirectory(
-  { root, hasRecheck }: Recording,
+  { root }: Recording,
   dir: string,
   target: string,
   upstreamPort?: number,
 ): Promise<void> {
   copyStoredFiles(dir, join(target, 'dir'))
-  const server = await startProcess(root, { dir, upstreamPort, skipWarmUp: false })
+  const server = await startProcess(root, { dir, upstreamPort })
   const expected: Expected = {
     settings: (await server.run('CONFIG', 'GET', ...Object.keys(SETTINGS))) as PlainMap,
     ...(await stateOf(server)),
-    ...(hasRecheck && { moderation: await moderationOf(server) }),
+    moderation: await moderationOf(server),
     probes: await runProbes(server, PROBES),
   }
   await server.stop()

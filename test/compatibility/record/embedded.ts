@@ -25,16 +25,13 @@ export async function recordEmbedded(recording: Recording): Promise<void> {
     await respcast.recheck('rechecked')
     await respcast.signOut('signed-out')
     await respcast.removeMember('room:7', 'removed')
+    await respcast.recheckChannel('room:8')
   }
   await respcast.ban('banned', { reason: 'spam' })
   await respcast.mute('room:7', 'unmuted')
   await respcast.unmute('room:7', 'unmuted')
-  let secret: RecordedSecret | undefined
-  if (recording.hasRecheckChannel) {
-    await respcast.recheckChannel('room:8')
-    const token = await respcast.token('ann', { channels: ['room:7'] })
-    secret = { ...secretFileIn(join(dir, EMBEDDED_FOLDER)), token }
-  }
+  const token = await respcast.token('ann', { channels: ['room:7'] })
+  const secret = { ...secretFileIn(join(dir, EMBEDDED_FOLDER)), token }
   const state = await embeddedStateOf(respcast)
   await respcast.close()
 

@@ -15,6 +15,8 @@ const PUBLISHES: readonly Publish[] = [
   { via: 'XPUBLISH', id: '1', payload: 'from a password user' },
   { via: 'HTTP', sub: 'ann', id: 'single', payload: 'by request' },
   { via: 'HTTP batch', sub: 'ann', id: 'batch', payload: 'in a batch' },
+  { via: 'XPUBLISH', sub: 'guest:1', isGuest: true, id: '1', payload: 'from a guest' },
+  { via: 'HTTP', sub: 'guest:2', isGuest: true, id: '1', payload: 'the same id of another guest' },
 ]
 
 /** Publishes with ids, at each of the gateways in turn. Each message has one receiver. */

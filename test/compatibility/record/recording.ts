@@ -10,12 +10,6 @@ export interface Recording {
   readonly target: string
   /** A temporary folder. */
   readonly scratch: string
-  readonly hasGateways: boolean
-  readonly hasHistory: boolean
-  readonly hasPublishIds: boolean
-  readonly hasApi: boolean
-  readonly hasRecheck: boolean
-  readonly hasRecheckChannel: boolean
 }
 
 /** Imports a module of a release. */

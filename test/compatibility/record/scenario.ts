@@ -3,7 +3,6 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { PlainMap } from '../../support/wire/ask.ts'
 import type { Server } from '../support/server.ts'
 import { issuerSecret, stateOf, type Probe } from '../support/state.ts'
-import type { Recording } from './recording.ts'
 
 const msOf = (year: number): string => String(Date.UTC(year, 0))
 const secondsOf = (year: number): number => Date.UTC(year, 0) / 1000
@@ -75,6 +74,8 @@ const REPEATED = [
   ['removeMember', { user: 'removed-by-pattern', channel: 'room:team:*', pattern: true }],
 ] as const
 
+const RECHECKED_CHANNEL = ['recheckChannel', { channel: 'room:team:2' }] as const
+
 /** Rechecks by command. The operations make the other revocations that have a purpose. */
 const PURPOSES = [
   ['SUB', 'rechecked-by-command'],
@@ -84,31 +85,25 @@ const PURPOSES = [
 const KEY_DIGEST = createHash('sha256').update(issuerSecret('by-key')).digest('hex')
 
 /** Makes every kind of stored change, at each of the servers in turn. */
-export async function playScenario(
-  servers: readonly Server[],
-  { hasApi, hasRecheck, hasRecheckChannel }: Recording,
-): Promise<void> {
+export async function playScenario(servers: readonly Server[]): Promise<void> {
   let turn = 0
   const next = (): Server => servers[turn++ % servers.length] as Server
   for (const edit of USER_EDITS) await next().run('ACL', ...edit)
   for (const revocation of REVOCATIONS) await next().run('TOKEN', 'REVOKE', ...revocation)
-  const help = JSON.stringify(await next().run('TOKEN', 'HELP'))
-  if (help.includes('KEY <')) await next().run('TOKEN', 'REVOKE', 'KEY', KEY_DIGEST)
+  await next().run('TOKEN', 'REVOKE', 'KEY', KEY_DIGEST)
   const isLifted = ({ target }: PlainMap): boolean =>
     target === 'lifted' || target === 'room:lifted'
   for (const { id } of (await stateOf(next())).revocations.filter(isLifted)) {
     await next().run('TOKEN', 'UNREVOKE', String(Number(id)))
   }
-  if (hasApi) for (const [name, input] of OPERATIONS) await next().operate(name, input)
-  for (const [name, input] of hasRecheck ? REPEATED : []) {
+  for (const [name, input] of OPERATIONS) await next().operate(name, input)
+  for (const [name, input] of [...REPEATED, RECHECKED_CHANNEL]) {
     for (const year of [2022, 2024, 2023])
       await next().operate(name, { ...input, beforeMs: Date.UTC(year, 0) })
   }
-  if (hasRecheckChannel) {
-    for (const words of PURPOSES) await next().run('TOKEN', 'REVOKE', ...words)
-    const input = { channel: 'room:rechecked:by-api', beforeMs: Date.UTC(2023, 0) }
-    await next().operate('recheckChannel', input)
-  }
+  for (const words of PURPOSES) await next().run('TOKEN', 'REVOKE', ...words)
+  const input = { channel: 'room:rechecked:by-api', beforeMs: Date.UTC(2023, 0) }
+  await next().operate('recheckChannel', input)
   // The revocations of one second expire.
   await sleep(1500)
 }
@@ -198,6 +193,13 @@ export const PROBES: readonly Probe[] = [
       ),
     ),
   ]),
+  ...[2022, 2023, 2024].map((year) =>
+    login(
+      `a token for a channel with merged rechecks from ${year}`,
+      { iat: secondsOf(year) + 60, respcast: member },
+      { command: ['SUBSCRIBE', RECHECKED_CHANNEL[1].channel] },
+    ),
+  ),
   ...REPEATED.flatMap(([, { user: sub }]) =>
     [2022, 2023, 2024].map((year) =>
       login(

@@ -15,9 +15,9 @@ import { copyStoredFiles, load, newFolder, writeJson, type Recording } from './r
 
 /** Records a standalone server with `history-save`: its messages, publish ids, chat logs and audited commands. */
 export async function recordSnapshot(recording: Recording): Promise<void> {
-  const { root, hasRecheckChannel } = recording
+  const { root } = recording
   const dir = newFolder(recording)
-  createDataDirectory(dir, { hasHistory: true, expires: hasRecheckChannel })
+  createDataDirectory(dir, { hasHistory: true, expires: true })
   appendFileSync(
     join(dir, 'respcast.conf'),
     'history answer:* count 20000 age 86400\nhistory-save yes\n',
@@ -25,8 +25,8 @@ export async function recordSnapshot(recording: Recording): Promise<void> {
   const server = await startProcess(root, { dir })
   // The backends of these scenarios connect without a password, as they do to an upstream.
   await server.run('ACL', 'SETUSER', 'default', 'on', 'nopass', '&*', '+@pubsub')
-  const floors = hasRecheckChannel ? await playFloors(server) : undefined
-  const { history } = await playChannels([server], server, true)
+  const floors = await playFloors(server)
+  const { history } = await playChannels([server], server)
   const publishes = await playPublishIds([server], server)
   await server.run('ACL', 'SETUSER', 'publisher', 'on', '>redacted', '&caf\xc3\xa9')
   await server.ask('CONFIG', 'SET', 'maxclients', 'invalid')

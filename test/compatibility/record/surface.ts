@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { createDataDirectory } from '../support/data-directory.ts'
+import { SURFACE } from '../support/releases.ts'
 import { startProcess, type Server } from '../support/server.ts'
 import { commandsOf, metricsOf, requestAll, type Route, type Surface } from '../support/surface.ts'
 import { load, newFolder, writeJson, type Recording } from './recording.ts'
@@ -27,10 +28,10 @@ const REQUESTS = [
 
 /** Records the public names of a release. */
 export async function recordSurface(recording: Recording): Promise<void> {
-  const { root, target, hasHistory, hasRecheck } = recording
+  const { root, target } = recording
   const dir = newFolder(recording)
-  createDataDirectory(dir, { hasHistory, exposesAdmin: hasRecheck })
-  const server = await startProcess(root, { dir, skipWarmUp: false })
+  createDataDirectory(dir, { hasHistory: true, exposesAdmin: true })
+  const server = await startProcess(root, { dir })
   const { directiveNames } = (await load(root, 'server/config/directives.ts')) as {
     directiveNames: () => Iterable<[string, unknown]>
   }
@@ -42,12 +43,12 @@ export async function recordSurface(recording: Recording): Promise<void> {
     metrics: await metricsOf(server),
   }
   await server.stop()
-  writeJson(join(target, 'surface.json'), surface)
+  writeJson(join(target, SURFACE), surface)
 }
 
-async function routesOf({ root, hasApi }: Recording, server: Server): Promise<Route[]> {
-  const table = hasApi ? await load(root, 'shared/operations/table.ts') : {}
-  const { OPERATION_NAMES = [] } = table as { OPERATION_NAMES?: readonly string[] }
+async function routesOf({ root }: Recording, server: Server): Promise<Route[]> {
+  const table = await load(root, 'shared/operations/table.ts')
+  const { OPERATION_NAMES } = table as { OPERATION_NAMES: readonly string[] }
   const operations = OPERATION_NAMES.map((name) => ({ method: 'POST', path: `/api/${name}` }))
   const bundles = readdirSync(join(root, 'dist/client'))
     .filter((name) => name.endsWith('.js'))

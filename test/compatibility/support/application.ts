@@ -4,7 +4,7 @@ import { run } from '../../support/programs/packaged.ts'
 import { ROOT } from '../../support/process.ts'
 import { TSC } from '../../support/programs/tsc.ts'
 
-/** Packages that the programs import, besides `respcast`. */
+/** Packages that applications import, besides `respcast`. */
 const PACKAGES = [
   '@ai-sdk',
   '@types/node',
@@ -14,22 +14,14 @@ const PACKAGES = [
   'ai',
   'express',
   'fastify',
-  'ioredis',
   'jose',
   'pino',
   'react',
   'react-dom',
-  'standardwebhooks',
   'valibot',
   'vue',
   'ws',
 ]
-
-/** Stands in for PostgreSQL: a query returns the row that the documented hook inserts. */
-const PG = `exports.Pool = class {
-  on() { return this }
-  async query(_sql, [author, , , text] = []) { return { rows: [{ seq: 1, author, text }] } }
-}`
 
 /** Turns an empty folder into an application that has the current build of `respcast` installed. */
 export function createApplication(folder: string, others: readonly string[] = []): void {
@@ -37,10 +29,7 @@ export function createApplication(folder: string, others: readonly string[] = []
     symlinkSync(target, join(folder, 'node_modules', name), 'junction')
   mkdirSync(join(folder, 'node_modules/@types'), { recursive: true })
   link('respcast', ROOT)
-  link('redis', join(ROOT, 'node_modules/@redis/client'))
   for (const name of [...PACKAGES, ...others]) link(name, join(ROOT, 'node_modules', name))
-  mkdirSync(join(folder, 'node_modules/pg'))
-  writeFileSync(join(folder, 'node_modules/pg/index.js'), PG)
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }')
 }
 
@@ -52,17 +41,11 @@ export async function runCompiler(folder: string, options: readonly string[]): P
 /**
  * Type-checks files of an application against the installed declarations, and compiles them into `out/` even if they have errors.
  *
- * @param strict False for JavaScript, which has no annotations.
  * @throws Error With the compiler's messages.
  */
-export async function compile(
-  folder: string,
-  files: readonly string[],
-  strict = true,
-): Promise<void> {
+export async function compile(folder: string, files: readonly string[]): Promise<void> {
   const compilerOptions = {
-    strict,
-    checkJs: true,
+    strict: true,
     skipLibCheck: true,
     target: 'ES2023',
     module: 'NodeNext',

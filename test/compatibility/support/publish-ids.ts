@@ -10,6 +10,7 @@ export interface Publish {
   readonly via: 'XPUBLISH' | 'HTTP' | 'HTTP batch'
   /** Undefined: the administrator, who uses only XPUBLISH. */
   readonly sub?: string
+  readonly isGuest?: boolean
   readonly id: string
   readonly payload: string
 }
@@ -22,11 +23,12 @@ export interface RecordedPublish extends Publish {
 /** Sends a publish. A batch has the message twice. @returns The reply, or the body of the response. */
 export async function publishOnce(
   server: Server,
-  { via, sub, id, payload }: Publish,
+  { via, sub, isGuest, id, payload }: Publish,
 ): Promise<unknown> {
   const command = ['XPUBLISH', id, ONCE_CHANNEL, payload]
   if (sub === undefined) return server.ask(...command)
-  const token = await mint({ claims: { sub, respcast: { channels: [ONCE_CHANNEL] } } })
+  const status = isGuest && { respcast_status: { guest: 'secret' } }
+  const token = await mint({ claims: { sub, respcast: { channels: [ONCE_CHANNEL] }, ...status } })
   if (via === 'XPUBLISH') {
     const client = await server.connect()
     await ask(client, 'AUTH', 'jwt', token)

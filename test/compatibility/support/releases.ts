@@ -1,8 +1,11 @@
-import { readdirSync, readFileSync } from 'node:fs'
-import { extname, join } from 'node:path'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
 
 /** The fixtures: one folder per release, named after its commit. */
 export const RELEASES_DIR = join(import.meta.dirname, '../releases')
+
+/** The file with the public names of a release. */
+export const SURFACE = 'surface.json'
 
 /** A recorded release: its `release.json`. */
 export interface Release {
@@ -21,8 +24,6 @@ export interface Release {
   readonly hasApi?: boolean
   /** It has `recheck`, merged revocations, the moderation log, user digests, `/admin` and `.respcast/embedded`. */
   readonly hasRecheck?: boolean
-  /** It has `recheckChannel`, revocation purposes, history floors, and a stored secret in `.respcast/embedded`. */
-  readonly hasRecheckChannel?: boolean
 }
 
 /** Reads a JSON file of a release's fixtures. */
@@ -35,11 +36,11 @@ export function releases(): Release[] {
   return readdirSync(RELEASES_DIR).map((name) => readFixture(name, 'release.json') as Release)
 }
 
-/** Lists the files below a folder of a release's fixtures, as relative paths. */
-export function listFiles(release: string, folder: string): string[] {
-  return listFixtures(release, folder).flatMap((name) =>
-    extname(name) ? name : listFiles(release, `${folder}/${name}`).map((file) => `${name}/${file}`),
-  )
+/** The release before the current version. It alone has its public names recorded. */
+export function previousRelease(): Release {
+  const release = releases().find(({ name }) => existsSync(join(RELEASES_DIR, name, SURFACE)))
+  if (release === undefined) throw new Error(`no release has a ${SURFACE}`)
+  return release
 }
 
 /** Lists a folder of a release's fixtures. */

@@ -16,33 +16,35 @@ export interface ServerOptions {
   /** The port of the upstream on loopback. */
   readonly upstreamPort?: number | undefined
   readonly name?: string
-  /** False leaves the directive `warm-up` alone, which not every release has. */
-  readonly skipWarmUp?: boolean
 }
 
-type Ports = readonly [resp: number, http: number, admin: number]
+export type Ports = readonly [resp: number, http: number, admin: number]
 
 /** The command line of a server that runs in its data directory. */
 export function argumentsOf(options: ServerOptions, ports: Ports): string[] {
-  const { upstreamPort, name, skipWarmUp = true } = options
+  const { upstreamPort, name } = options
   return [
     'respcast.conf',
     ...['--port', `${ports[0]}`, '--http-port', `${ports[1]}`, '--admin-port', `${ports[2]}`],
     ...(upstreamPort === undefined ? [] : ['--upstream', `redis://127.0.0.1:${upstreamPort}`]),
     ...(name === undefined ? [] : ['--node-name', name]),
-    ...(skipWarmUp ? ['--warm-up', 'no'] : []),
   ]
 }
 
 /**
- * Starts a server process of any release, and waits until it is ready.
+ * Starts a server process of any build, and waits until it is ready.
  *
  * @param root The folder that holds the build's `dist`.
+ * @param reused The ports of a server that it replaces.
  * @throws Error With the end of its log, if it does not get ready.
  */
-export async function startProcess(root: string, options: ServerOptions): Promise<Server> {
+export async function startProcess(
+  root: string,
+  options: ServerOptions,
+  reused?: Ports,
+): Promise<Server> {
   const { dir } = options
-  const ports = [await freePort(), await freePort(), await freePort()] as const
+  const ports = reused ?? [await freePort(), await freePort(), await freePort()]
   const command = [
     process.execPath,
     join(root, 'dist/server/main.js'),

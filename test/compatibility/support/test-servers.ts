@@ -13,11 +13,14 @@ import { RELEASES_DIR } from './releases.ts'
 import { argumentsOf, Server, type ServerOptions } from './server.ts'
 
 /** Starts the current server in this process, and waits until it is ready. It ends with the test. */
-export async function serverForTest(options: ServerOptions): Promise<Server> {
+export async function serverForTest(
+  options: ServerOptions,
+  env: Record<string, string> = {},
+): Promise<Server> {
   // Probes log in with many revoked tokens in a row.
   const directives = { ...IPV4_ONLY, 'auth-failure-delay': '0' }
   const argv = [...argumentsOf(options, [0, 0, 0]), ...argvOf(directives)]
-  const config = new Config(loadConfig({ argv, env: {}, cwd: options.dir }))
+  const config = new Config(loadConfig({ argv, env, cwd: options.dir }))
   const gateway = new Gateway({ config, log: silentLog(), anyPort: true })
   const { resp, http = 0, admin = 0 } = await gateway.start()
   const server = new Server([resp[0]?.port ?? 0, http, admin], () => gateway.stop())

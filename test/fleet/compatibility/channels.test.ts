@@ -15,6 +15,14 @@ import { askNode } from '../../support/topologies/ask-node.ts'
 /** The `age` of the recorded rules, and their `presence-grace`. */
 const DAY_MS = 86_400_000
 
+const INDEX = '{respcast:default:data}:history:index'
+const EXPIRY = '{respcast:default:data}:history:expiry'
+
+/** Releases up to 0.4.0 leave this channel, whose rule keeps nothing, in the index with no expiry. */
+const ORPHANS = Object.fromEntries(
+  ['de5db20', '975b915', 'c8db7b7', '47f8fe2'].map((release) => [release, ['cursor:1']]),
+)
+
 const epochOf = (position: string): number => Number(position.split('-')[0])
 const numberOf = (position: string): number => Number(position.split('-')[1])
 
@@ -71,7 +79,7 @@ describe.each(gateways)('history and presence of $release, with $variant entries
     })
   })
 
-  // The exact floors last for one epoch, so the rolling upgrade checks them.
+  // The exact floors last for one epoch.
   test.each(recorded.channels.floors ? [recorded.channels.floors] : [])(
     "has a floor for each expired channel, between its own and its rule's",
     async (floors) => {
@@ -81,6 +89,18 @@ describe.each(gateways)('history and presence of $release, with $variant entries
         expect(found[channel], channel).toBeGreaterThanOrEqual(floor)
         expect(found[channel], channel).toBeLessThanOrEqual(Math.max(...Object.values(floors)))
       }
+    },
+  )
+
+  test.each(ORPHANS[recorded.release] ?? [])(
+    'sweeps the orphan %s, and no channel that has messages',
+    async (orphan) => {
+      const upstream = await oldUpstream(recorded)
+      expect(await askNode(upstream, 'HEXISTS', INDEX, orphan)).toBe(1)
+      expect(await askNode(upstream, 'ZSCORE', EXPIRY, orphan)).toBeNull()
+      const gateway = await serverForTest({ dir: oldDisk(recorded), upstreamPort: upstream.port })
+      await expect.poll(() => askNode(upstream, 'HEXISTS', INDEX, orphan)).toBe(0)
+      expect(await historyOf(gateway, channels)).toEqual(history)
     },
   )
 

@@ -9,9 +9,14 @@ import { run } from '../../support/programs/packaged.ts'
  * version of Node.js is an error, given the overrides that the manual lists for Node.js 20.
  *
  * @param others Packages that the application uses as well.
+ * @param packed Other tarballs than those of this checkout.
  */
-export async function installPacked(folder: string, others: readonly string[]): Promise<void> {
-  const tarballs = Object.values(inject('tarballs')).map((path) => {
+export async function installPacked(
+  folder: string,
+  others: readonly string[],
+  packed: readonly string[] = Object.values(inject('tarballs')),
+): Promise<void> {
+  const tarballs = packed.map((path) => {
     copyFileSync(path, join(folder, basename(path)))
     return `./${basename(path)}`
   })

@@ -1,4 +1,0 @@
-import * as v from 'valibot'
-
-const schema = v.object({ text: v.string() })
-client.subscribe('room:7', ({ data }) => show(data.text), { schema })

@@ -1,5 +1,0 @@
-import { useSubscription } from 'respcast/react'
-
-useSubscription(`inbox:${userId}`, {
-  onMessage: ({ data }) => toast(data.text),
-})

@@ -1,1 +1,0 @@
-const client = connect('https://push.example.com', { token, appDefaults: true })

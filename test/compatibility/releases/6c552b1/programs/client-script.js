@@ -1,5 +1,0 @@
-  import { connect } from 'https://push.example.com/client/client.js'
-
-  const client = connect('https://push.example.com', { authorize: '/api/token' })
-
-  client.subscribe('news', (message) => console.log(message.data))

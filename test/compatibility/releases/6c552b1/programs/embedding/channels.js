@@ -1,5 +1,0 @@
-import { defineChannels } from 'respcast/backend'
-
-export const channels = defineChannels({
-  news: { subscribe: () => true },
-})

@@ -1,7 +1,0 @@
-client.subscribe('board:7:live', {
-  on: {
-    cursor: (point, { subject }) => showCursor(subject, point),
-  },
-})
-
-await client.emit('board:7:live', 'wave')

@@ -1,1 +1,0 @@
-await client.publish('room:7', 'hello', { retry: true })

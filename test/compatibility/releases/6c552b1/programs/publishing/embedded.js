@@ -1,2 +1,0 @@
-const respcast = await attach(server, { channels })
-respcast.onPublish('room:{id}', moderate)

@@ -1,1 +1,0 @@
-await respcast.recheckChannel('room:7')

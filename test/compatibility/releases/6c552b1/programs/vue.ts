@@ -1,4 +1,0 @@
-import { createApp } from 'vue'
-import { respcast } from 'respcast/vue'
-
-createApp(App).use(respcast(client)).mount('#app')

@@ -1,3 +1,0 @@
-import { publishStream } from 'respcast/stream'
-
-app.post('/answers', ({ user }) => publishStream(redis, `answer:${user}:${crypto.randomUUID()}`, generateWords()))

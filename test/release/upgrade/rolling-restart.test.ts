@@ -1,0 +1,156 @@
+/** @module-tag posix */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { expect, onTestFinished, test } from 'vitest'
+import { launchChromium } from '../../browser/chromium.ts'
+import { inPage, openWindow } from '../../browser/client-page.ts'
+import { ADMIN } from '../../compatibility/support/server.ts'
+import { outcomeOf } from '../../compatibility/support/state.ts'
+import { LineConnection } from '../../support/wire/line-connection.ts'
+import { installBuilds } from './builds.ts'
+import { backendOf, PATIENCE, startFleet } from './fleet.ts'
+
+const ROOM = 'room:1'
+
+/** A browser window of one user. `site.backend` answers its token requests. */
+async function windowOf(browser, site, user) {
+  const context = await openWindow(browser)
+  await context.route('**/token', async (route) => {
+    const request = route.request()
+    const [headers, body] = [await request.allHeaders(), request.postData()]
+    const handler = site.backend.tokenRoute({ user: () => user })
+    const response = await handler(new Request(request.url(), { method: 'POST', headers, body }))
+    const { status } = response
+    await route.fulfill({
+      status,
+      headers: Object.fromEntries(response.headers),
+      body: await response.text(),
+    })
+  })
+  return context
+}
+
+/** Opens a page in the room, with the client that its gateway serves at this moment. */
+async function openPage(window, { server }, options = {}) {
+  const page = await window.newPage()
+  await page.goto(`http://127.0.0.1:${server.httpPort}/client/client.js`)
+  await page.evaluate(`import('/client/client.js').then(({ connect }) => {
+    globalThis.seen = []
+    addEventListener('error', ({ message }) => seen.push(message))
+    addEventListener('unhandledrejection', ({ reason }) => seen.push(String(reason)))
+    globalThis.client = connect('/ws', {
+      authorize: '/token', reconnect: { baseMs: 50, maxMs: 500 }, ...${JSON.stringify(options)},
+    })
+    globalThis.room = client.subscribe('${ROOM}', ({ data }) => seen.push(data), {
+      from: { last: 100000 }, on: { gap: () => seen.push('gap') },
+    })
+    globalThis.presence = client.presence('${ROOM}')
+  })`)
+  await inPage(page, 'room.status').toBe('live')
+  return page
+}
+
+/** Publishes numbers through `site.backend` until it is stopped. @returns Stops it, and returns the numbers. */
+function keepPublishing(site) {
+  const numbers = []
+  let isRunning = true
+  onTestFinished(() => void (isRunning = false))
+  const loop = async () => {
+    while (isRunning) {
+      await site.backend.publish(ROOM, numbers.length)
+      numbers.push(numbers.length)
+      await sleep(25)
+    }
+    return numbers
+  }
+  const done = loop()
+  done.catch(() => {})
+  return () => ((isRunning = false), done)
+}
+
+/** Erases a channel while the other gateway has its messages in the cache, and hears of the erasure late. */
+async function expectErasure(from, to, command) {
+  const channel = `room:${command}-at-${from.name}`
+  const follower = await LineConnection.open(to.server.port)
+  await follower.ask('HELLO', '3', 'AUTH', ...ADMIN)
+  await follower.follow(channel)
+  await from.server.run('PUBLISH', channel, 'secret')
+  await expect.poll(() => follower.events, PATIENCE).toEqual(['secret'])
+  const read = () => to.server.run('XRANGE', channel, '-', '+')
+  const [[position]] = await read()
+
+  to.link.hold('down')
+  const released = sleep(1500).then(() => to.link.release())
+  const args = command === 'XTRIM' ? ['MAXLEN', '0'] : [position]
+  expect(await from.server.run(command, channel, ...args)).toBe(1)
+  expect(await read(), `after ${command} at ${from.name}`).toEqual([])
+  await released
+}
+
+test('pages of the previous release stay open and right through an upgrade, and a rollback', async () => {
+  const { previous, current } = await installBuilds()
+  const { gateways, restart } = await startFleet(previous)
+  const [a, b] = gateways
+  const browser = await launchChromium()
+  onTestFinished(() => browser.close())
+  const removed = new Set()
+  const site = { backend: backendOf(previous, gateways, removed) }
+  const open = async (user, ...rest) => openPage(await windowOf(browser, site, user), ...rest)
+
+  const shared = await windowOf(browser, site, 'ann')
+  const pages = [
+    await openPage(shared, a, { share: 'tabs' }),
+    await open('bob', a, { transports: ['sse'] }),
+    await open('cy', b),
+    await open('dee', b, { transports: ['sse'] }),
+  ]
+  const stopPublishing = keepPublishing(site)
+
+  // The first gateway is upgraded. Each version acts on pages of the other.
+  await restart(a, current)
+  const banned = []
+  for (const [from, to] of [
+    [a, b],
+    [b, a],
+  ]) {
+    const backend = backendOf(previous, [from])
+    const [user, member] = [`banned-at-${from.name}`, `removed-at-${from.name}`]
+    const [userPage, memberPage] = [await open(user, to), await open(member, to)]
+    await backend.ban(user)
+    banned.push(user)
+    removed.add(member)
+    await backend.recheck(member)
+    await backend.recheck('cy')
+    await inPage(userPage, 'client.state.status').toBe('denied')
+    await inPage(memberPage, 'room.status').toBe('denied')
+    for (const page of [userPage, memberPage]) await page.close()
+
+    for (const command of ['XTRIM', 'XDEL']) await expectErasure(from, to, command)
+    await from.server.run('ACL', 'SETUSER', 'role:member', `&from-${from.name}`)
+    expect(await to.server.run('ACL', 'LIST')).toEqual(await from.server.run('ACL', 'LIST'))
+  }
+
+  // The other gateway follows, then the backend, then pages.
+  await restart(b, current)
+  site.backend = backendOf(current, gateways, removed)
+  const reloaded = await openPage(shared, a, { share: 'tabs' })
+  for (const user of ['ann', 'bob', 'cy', 'dee']) await site.backend.recheck(user)
+  await inPage(reloaded, 'seen[0]').toBe(0)
+  await reloaded.close()
+
+  site.backend = backendOf(previous, gateways, removed)
+  for (const gateway of gateways) await restart(gateway, previous)
+  await restart(b, current)
+
+  const numbers = await stopPublishing()
+  expect(numbers.length).toBeGreaterThan(0)
+  for (const page of pages) {
+    await inPage(page, 'seen').toEqual(numbers)
+    await inPage(page, 'room.status').toBe('live')
+    const members = '[...presence.members.values()].map(({ subject }) => subject).sort()'
+    await inPage(page, members).toEqual(['ann', 'bob', 'cy', 'dee'])
+  }
+  for (const { server } of gateways) {
+    for (const sub of banned)
+      expect(await outcomeOf(server, { claims: { sub } })).toBe('-WRONGPASS token revoked')
+  }
+}, 900_000)
