@@ -1,5 +1,4 @@
 import { badArgument } from '../../../shared/operations/error.ts'
-import { findDirective } from '../../config/directives.ts'
 import { withoutUnits } from '../../config/durations.ts'
 import { misuse, parse, type Word } from '../syntax/parse.ts'
 import { DURATION, takesPairs, type Parameter, type Syntax } from './syntax.ts'
@@ -28,7 +27,7 @@ export function readArguments(
   args: readonly string[],
   isFile: (path: string) => boolean,
 ): Invocation {
-  const parsed = parse(syntax, args, syntax.operation === 'publish' ? isAnyDirective : undefined)
+  const parsed = parse(syntax, args)
   const textOf = (flag: string): string | undefined => parsed.flags[flag]?.toString()
   const words = [...parsed.words]
   const file = takeFile(syntax, words, isFile)
@@ -56,11 +55,6 @@ export function readArguments(
     passwordFile,
     argv: [...file, ...parsed.argv],
   }
-}
-
-/** For compatibility, publish takes every directive. The configuration reports unknown ones. */
-function isAnyDirective(name: string, hasWord: boolean): boolean {
-  return hasWord || findDirective(name) !== undefined
 }
 
 /** Removes the configuration file from the end of the words. */

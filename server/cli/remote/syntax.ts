@@ -194,12 +194,11 @@ function withUnit(seconds: Parameter): Parameter {
 function publishSyntax(): Syntax {
   const publish = operationOf('publish')
   const { messages: _, b64payload: __, ...properties } = publish.input.properties ?? {}
-  const syntax = syntaxOf('publish', {
+  return syntaxOf('publish', {
     ...publish,
     summary: 'Publishes a message, and prints the receiver count.',
     input: { ...publish.input, properties, required: publish.positional },
   })
-  return { ...syntax, allows: ['repeats'] }
 }
 
 function operandOf(parameter: Parameter): Operand {

@@ -33,13 +33,6 @@ export interface Operand {
   readonly completes?: readonly string[] | 'commands'
 }
 
-/** Arguments that a command accepts for compatibility, although others reject them. */
-export type Leniency =
-  /** The last of a repeated flag counts. */
-  | 'repeats'
-  /** A value may start with two dashes, and an operand with one. */
-  | 'dashes'
-
 /** A command: all that the parser, the help, the manual page and the completions know about it. */
 export interface Command {
   /** One word, or two for a subcommand. */
@@ -54,7 +47,6 @@ export interface Command {
   readonly directives?: readonly string[] | 'all'
   /** Its only operand comes before any flag with a value, so that an unquoted value is never taken for it. */
   readonly isOperandFirst?: true
-  readonly allows?: readonly Leniency[]
   /** Paragraphs after the flags. */
   readonly notes?: readonly string[]
   /** Command lines, without `respcast`. */

@@ -31,15 +31,10 @@ export interface Arguments<C extends Command> {
 /**
  * Sorts the arguments after a command's name. The command checks their values.
  *
- * @param isDirective Accepts directives beyond those of the row. `hasWord`: the next argument can be its value.
  * @throws {BackendError} `BADREQUEST`
  */
-export function parse<C extends Command>(
-  command: C,
-  args: readonly string[],
-  isDirective?: (name: string, hasWord: boolean) => boolean,
-): Arguments<C> {
-  const { directives, isOperandFirst, allows = [] } = command
+export function parse<C extends Command>(command: C, args: readonly string[]): Arguments<C> {
+  const { directives, isOperandFirst } = command
   const given = new Map<Flag, string[]>()
   const words: Word[] = []
   const argv: string[] = []
@@ -52,8 +47,7 @@ export function parse<C extends Command>(
     if (directives === 'all' && flag?.value === undefined && flag?.name !== arg) argv.push(arg)
     else if (token.kind === 'option-terminator') isLiteral = true
     else if (token.kind === 'positional') {
-      if (/^-./s.test(arg) && !isLiteral && !allows.includes('dashes'))
-        throw unknownOption(command, arg)
+      if (/^-./s.test(arg) && !isLiteral) throw unknownOption(command, arg)
       if (isOperandFirst && (words.length > 0 || [...given.keys()].some(({ value }) => value)))
         throw misplaced(command, arg)
       words.push({ text: arg, isLiteral })
@@ -63,17 +57,15 @@ export function parse<C extends Command>(
       if (flag?.takesWords) {
         next = [...args, '--'].findIndex((each, at) => at > index && each.startsWith('--'))
         value = [value ?? [], args.slice(index + 1, next)].flat().join(' ')
-      } else if (token.value !== undefined && !inlineValue) {
-        if (allows.includes('dashes') || !token.value.startsWith('--')) value = args[index + 1]
+      } else if (token.value !== undefined && !inlineValue && !token.value.startsWith('--')) {
+        value = args[index + 1]
       }
       const isKnown = flag !== undefined || (directives !== 'all' && directives?.includes(name))
-      if (!isKnown && !isDirective?.(name, value !== undefined && !inlineValue))
-        throw unknownOption(command, arg)
+      if (!isKnown) throw unknownOption(command, arg)
       if ((flag !== undefined && isSwitch(flag)) !== (value === undefined))
         throw badArgument(rawName, value === undefined ? 'requires a value' : 'takes no value')
       if (!flag) argv.push(`${rawName}=${value}`)
-      else if (given.has(flag) && !flag.isRepeatable && !allows.includes('repeats'))
-        throw badArgument(rawName, 'is given twice')
+      else if (given.has(flag) && !flag.isRepeatable) throw badArgument(rawName, 'is given twice')
       else given.set(flag, [...(given.get(flag) ?? []), value ?? ''])
     }
   }
@@ -116,7 +108,7 @@ function isSwitch({ value, takesWords }: Flag): boolean {
 
 function valueOf(flag: Flag, values: string[] = []): string[] | string | true | undefined {
   if (flag.isRepeatable) return values
-  return isSwitch(flag) && values.length > 0 ? true : values.at(-1)
+  return isSwitch(flag) && values.length > 0 ? true : values[0]
 }
 
 function unknownOption({ flags, directives }: Command, arg: string): BackendError {

@@ -65,7 +65,6 @@ export const INIT = {
   summary: 'Creates a starter configuration, signing secret and users.',
   operands: [{ term: '[folder]', text: 'Where the files go. Default: the current folder.' }],
   isOperandFirst: true,
-  allows: ['repeats'],
   flags: [
     list(
       '--channels',
@@ -106,7 +105,6 @@ export const CHECK = {
   summary: 'Validates a configuration, and prints security warnings.',
   operands: CONFIGURATION,
   directives: 'all',
-  allows: ['repeats'],
   flags: [{ name: '--strict', text: 'Treat warnings as errors.' }],
   notes: ['It does not start a server.'],
 } as const satisfies Command
@@ -132,7 +130,6 @@ export const HEALTHCHECK = {
   summary: 'Checks whether a server is ready.',
   operands: CONFIGURATION,
   directives: 'all',
-  allows: ['repeats'],
   flags: [
     {
       name: '--healthz',
@@ -152,7 +149,6 @@ export const MINT = {
   summary: 'Signs a token with the secret of a configured issuer.',
   operands: [FILE],
   isOperandFirst: true,
-  allows: ['repeats', 'dashes'],
   flags: [
     flag('--sub', '<text>', 'The subject. Required.'),
     flag('--ttl', '<seconds>', 'The lifetime, also as 15m or 1h. Default: 3600.'),

@@ -51,13 +51,8 @@ function mintsForDev({ '--iss': iss, '--role': roles }: FlagsOf<typeof MINT>): b
 
 /** `respcast token mint`. @returns The exit code: 1 if the server would reject the token. */
 export async function mint(args: readonly string[]): Promise<number> {
-  // For compatibility, this switch may even stand between a flag and its value.
-  const profile = args.filter((arg) => arg === '--platform')
-  const { flags, words } = parse(
-    MINT,
-    args.filter((arg) => arg !== '--platform'),
-  )
-  const given = [...words.map(({ text }) => text), ...profile]
+  const { flags, words } = parse(MINT, args)
+  const given = [...words.map(({ text }) => text), ...(flags['--platform'] ? ['--platform'] : [])]
   const { argv, note, isAmbiguous } = tokenConfiguration(given, mintsForDev(flags))
   if (note !== undefined && isAmbiguous) report('mint', note)
   return withOfflineCore(argv, async (core) => {

@@ -48,7 +48,7 @@ test('takes any channel name, and publishes once for each id', async () => {
     await run(`news ${rest} --port ${port}`)
   expect((await subscriber.takeUntil('last\r\n')).match(/once/g)).toHaveLength(1)
   expect(await run(`news hi --id= --port ${port}`)).toEqual(failure(2, '--id must not be empty'))
-  expect(await run(`news hi --idd a --port ${port}`)).toEqual(failure(1, "unknown directive 'idd'"))
+  expect(await run(`news hi --idd a --port ${port}`)).toEqual(failure(2, "unknown option '--idd'"))
 })
 
 test('logs in with requirepass or a password file, and reports what the server rejects', async () => {

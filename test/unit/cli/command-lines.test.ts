@@ -48,30 +48,28 @@ test.each([
 
 test.each([
   ['--sub 1', { iss: 'respcast-dev', sub: '1' }],
-  ['a.conf --sub 1 --sub=2', { iss: 'app', aud: 'chat', sub: '2' }],
-  ['-b.conf --sub -1', { iss: 'app', sub: '-1' }],
-  ['a.conf --sub --ttl', { sub: '--ttl' }],
-  ['a.conf --sub -- --jti -h', { sub: '--', jti: '-h' }],
+  ['a.conf --sub=2', { iss: 'app', aud: 'chat', sub: '2' }],
+  ['./-b.conf --sub -1', { iss: 'app', sub: '-1' }],
+  ['a.conf --sub=--ttl', { sub: '--ttl' }],
+  ['a.conf --sub=-- --jti -h', { sub: '--', jti: '-h' }],
   ['a.conf --sub -a-b --jti=--c=d', { sub: '-a-b', jti: '--c=d' }],
   ['a.conf --sub 1 --claim=a=1 --claim b=\'"x=y"\' --claim a=2', { a: 2, b: 'x=y' }],
   [
-    'a.conf --channel a --sub 1 --channel=b --deny c --role role:r --group g --group h',
+    'a.conf --channel a --sub 1 --channel=b --deny c --role role:r --group h',
     { respcast: { channels: ['a', 'b'], deny: ['c'], roles: ['r'], group: 'h' } },
   ],
 ])('token mint %s signs %j', async (line, claims) => {
   expect(decodeJwt((await run(`token mint ${line}`)).output.trim())).toMatchObject(claims)
 })
 
-test.each([
-  '--platform --sub 1',
-  '--sub 1 --platform',
-  '--sub --platform 1',
-  '--platform -b.conf --sub 1 --platform',
-])('token mint %s uses the variables of the platform', async (line) => {
-  for (const [name, value] of Object.entries(VARIABLES)) vi.stubEnv(name, value)
-  const { output } = await run(`token mint ${line}`, folderWith({ '-b.conf': '' }))
-  expect(decodeJwt(output.trim())).toMatchObject({ iss: 'respcast', sub: '1' })
-})
+test.each(['--platform --sub 1', '--sub 1 --platform', '--platform ./-b.conf --sub 1'])(
+  'token mint %s uses the variables of the platform',
+  async (line) => {
+    for (const [name, value] of Object.entries(VARIABLES)) vi.stubEnv(name, value)
+    const { output } = await run(`token mint ${line}`, folderWith({ '-b.conf': '' }))
+    expect(decodeJwt(output.trim())).toMatchObject({ iss: 'respcast', sub: '1' })
+  },
+)
 
 test.each([
   ['verify TOKEN a.conf', 0],
@@ -90,7 +88,7 @@ test.each([
 
 test.each([
   ['', '.', ['jwt-issuer respcast']],
-  ['sub --issuer a --issuer=b --audience -c-d', 'sub', ['jwt-issuer b', 'jwt-audience -c-d']],
+  ['sub --issuer=b --audience -c-d', 'sub', ['jwt-issuer b', 'jwt-audience -c-d']],
   ['"" --issuer=--a', '.', ['jwt-issuer --a']],
   ['--channels a --channels=b --presence --history', '.', ['presence a', 'history b sender yes']],
   [
@@ -116,7 +114,7 @@ test.each([
   ['-v', /^respcast \d/],
   ['man extra --flag', /^\.TH/],
   ['completion bash extra --flag', /^_respcast/],
-  ['init --env --env=', /^RESPCAST_JWT_SECRET=/],
+  ['init --env=', /^RESPCAST_JWT_SECRET=/],
   ['--check open.conf', /is valid/],
   ['--check a.conf --bind 127.0.0.1 -::1 --port=1', /is valid/],
   ['-h', /^Respcast/],
@@ -142,7 +140,7 @@ test.each([
 
 test.each([
   ['--check --strict open.conf', 1, 'warnings treated as errors'],
-  ['--check open.conf --strict --strict', 1, 'warnings treated as errors'],
+  ['--check open.conf --strict --strict', 2, '--strict is given twice'],
   ['--check open.conf --port 1 --strict --maxclients 5', 1, 'warnings treated as errors'],
   ['--check a.conf --strict=yes', 1, "unknown directive 'strict'"],
   ['--check a.conf --STRICT', 1, "unknown directive 'STRICT'"],
@@ -153,6 +151,7 @@ test.each([
   ['--check a.conf -h', 1, 'only one configuration file'],
   ['healthcheck --healthz a.conf --admin-port 0', 2, 'the admin listener is disabled'],
   ['healthcheck --admin-port --healthz 0', 2, 'the admin listener is disabled'],
+  ['healthcheck --healthz --healthz --admin-port 0', 2, '--healthz is given twice'],
   ['healthcheck --admin-port 0 --nosuch', 1, "unknown directive 'nosuch'"],
   ['upstream-user --version', 1, "unknown directive 'version'"],
   ['completion', 2, 'Usage: respcast completion'],
@@ -162,6 +161,7 @@ test.each([
   ['init -x', 2, "unknown option '-x'"],
   ['init --ENV', 2, "unknown option '--ENV'"],
   ['init --port 1', 2, "unknown option '--port'"],
+  ['init --issuer a --issuer=b', 2, '--issuer is given twice'],
   ['init --issuer', 2, 'one word each'],
   ['init --issuer a folder', 2, 'one word each'],
   ['init --channels a b', 2, 'folder comes first'],
@@ -174,6 +174,10 @@ test.each([
   ['token mint a.conf', 2, '--sub is required'],
   ['token mint a.conf --sub=', 2, '--sub is required'],
   ['token mint a.conf --sub', 2, '--sub requires a value'],
+  ['token mint a.conf --sub --ttl', 2, '--sub requires a value'],
+  ['token mint --sub --platform 1', 2, '--sub requires a value'],
+  ['token mint a.conf --sub 1 --sub=2', 2, '--sub is given twice'],
+  ['token mint -b.conf --sub 1', 2, "unknown option '-b.conf'"],
   ['token mint a.conf --SUB 1', 2, "'--SUB'"],
   ['token mint a.conf --sub 1 --port 1', 2, "'--port'"],
   ['token mint --sub 1 a.conf', 2, 'a.conf'],
@@ -188,7 +192,7 @@ test.each([
   ['ban 42 --dry-run --dry-run', 2, '--dry-run is given twice'],
   ['ban 42 --reason --', 2, '--reason requires a value'],
   ['ban 42 --for=1 -- --help', 2, 'not a configuration file'],
-  ['publish a b --prot 1', 1, "Did you mean 'port'?"],
+  ['publish a b --prot 1', 2, "unknown option '--prot'"],
   ['publish a b --prot=1', 2, "unknown option '--prot=...'"],
   ['bench --clients 0', 2, '--clients'],
   ['doctor --origin', 2, '--origin requires a value'],

@@ -27,7 +27,7 @@ test('init and token mint take --flag=value, and leave a value of that form alon
   const cwd = folderWith()
   await commandHere(['init', '--issuer=a=b', '--audience', 'c'], cwd)
   const { output } = await commandHere(
-    ['token', 'mint', '--iss=a=b', '--sub', '--x=y', '--claim=n=1'],
+    ['token', 'mint', '--iss=a=b', '--sub=--x=y', '--claim=n=1'],
     cwd,
   )
   expect(decodeJwt(output.trim())).toMatchObject({ iss: 'a=b', aud: 'c', sub: '--x=y', n: 1 })

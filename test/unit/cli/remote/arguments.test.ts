@@ -46,15 +46,11 @@ test.each([
     { channel: 'news', payload: 'hi' },
     { argv: ['a.conf', '--port=1'] },
   ],
+  ['publish a a.conf --bind -::1', { channel: 'a', payload: 'a.conf' }, { argv: ['--bind=-::1'] }],
   [
-    'publish a a.conf --bind -::1 --timeout 1',
-    { channel: 'a', payload: 'a.conf' },
-    { argv: ['--bind=-::1', '--timeout=1'] },
-  ],
-  [
-    'publish a "" --id 1 --id=2 --json --json --PORT 1 --port 2',
+    'publish a "" --id=2 --json --port 2',
     { channel: 'a', payload: '', id: '2' },
-    { argv: ['--PORT=1', '--port=2'] },
+    { argv: ['--port=2'] },
   ],
   [
     'ban 42 --reason -a-b --port 1 --port=2',
@@ -91,6 +87,8 @@ test.each([
   ['publish news', 'missing message'],
   ['publish news -5', 'put -- before a message'],
   ['publish news hi --password=secret', "'--password=...'"],
+  ['publish news hi --timeout 1', "unknown option '--timeout'"],
+  ['publish news hi --id 1 --id=2', '--id is given twice'],
   ['publish news hi --port', '--port requires a value'],
   ['publish news hello big world', 'Quote a message'],
   ['publish news hi -', 'standard input'],
