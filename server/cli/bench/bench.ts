@@ -3,7 +3,6 @@ import { systemClock } from '../../base/clock.ts'
 import { nodeText } from '../../upstream/node.ts'
 import type { Invocation } from '../remote/arguments.ts'
 import { validInput } from '../remote/perform.ts'
-import { namesLocalServer } from '../remote/same-server.ts'
 import { findRemote } from '../remote/url.ts'
 import { jsonText } from '../terminal.ts'
 import { Clients } from './clients.ts'
@@ -30,7 +29,7 @@ export async function bench(
   report: (note: string) => void,
 ): Promise<number> {
   const options = await validInput(BENCH.input, invocation)
-  if (!(await namesLocalServer(invocation))) checkServer(invocation, options, report)
+  checkServer(invocation, options, report)
   const load = loadOf(options)
   const deployment = findDeployment(invocation, options, load, report)
   const plan = await makePlan(deployment, options, report)
@@ -64,7 +63,8 @@ function checkServer(
     "bench publishes over RESP. Pass the server's configuration file, or --bind and --port"
   if (invocation.url !== undefined) throw badArgument('--url', `does not apply: ${reason}`)
   if (findRemote(invocation) === undefined) return
-  if (url === undefined) throw badArgument('RESPCAST_URL', `names another server, but ${reason}`)
+  if (url === undefined)
+    throw badArgument('RESPCAST_URL', `is not the local server's address, and ${reason}`)
   report('ignoring RESPCAST_URL: the publisher uses the local configuration')
 }
 

@@ -6,13 +6,13 @@ import { isFile } from '../server-arguments.ts'
 import { usageHint } from '../syntax/help.ts'
 import { hasSwitch } from '../syntax/parse.ts'
 import { jsonText, linesText } from '../terminal.ts'
-import { readArguments, type Invocation } from './arguments.ts'
+import { readArguments } from './arguments.ts'
 import { NoResponse } from './connection.ts'
 import { Destination } from './destination.ts'
 import { inputOf, perform } from './perform.ts'
-import { atIntendedServer } from './same-server.ts'
 import type { Syntax } from './syntax.ts'
 import { tail } from './tail.ts'
+import { findRemote } from './url.ts'
 
 /**
  * Runs a command against a running server.
@@ -31,13 +31,12 @@ export async function runRemote(syntax: Syntax, args: readonly string[]): Promis
     if (syntax.operation === 'doctor')
       return await (await import('../doctor/doctor.ts')).doctor(invocation, isJson, report)
     const { operation } = syntax
-    let input: Invocation['input'] | undefined
-    await atIntendedServer(invocation, report, async (remote) => {
-      destination = new Destination(invocation, remote, report)
-      if (operation === 'tail') return tail(invocation, destination, isJson, report)
-      input ??= await inputOf(invocation)
+    destination = new Destination(invocation, findRemote(invocation), report)
+    if (operation === 'tail') await tail(invocation, destination, isJson, report)
+    else {
+      const input = await inputOf(invocation)
       await perform(operation, { ...invocation, input }, destination, isJson)
-    })
+    }
     return 0
   } catch (thrown) {
     const error = backendErrorOf(thrown)

@@ -72,8 +72,8 @@ const AT_URL = `At a URL, the login is RESPCAST_USERNAME (backend by default) wi
 export const CONNECTING: readonly string[] = [
   'Put -- before an argument that starts with a dash.',
   AT_URL,
-  `A file, --bind, --port or --tls-port overrides RESPCAST_URL, and selects RESP. So does a RESPCAST_URL that names the server of this
-  folder.`,
+  `A file, --bind, --port or --tls-port overrides RESPCAST_URL, and selects RESP. So does a loopback RESPCAST_URL with a port of this
+  folder's server.`,
   `The RESP address comes from the configuration file, or from --bind and --port. TLS is used if port is 0 or you pass --tls-port. Without
   a file, the command uses ./respcast.conf if it exists, and otherwise the development profile. Next to the file .respcast/dev-key it keeps
   using that profile, unless you pass --password-file.`,

@@ -29,7 +29,7 @@ export function findRemote(invocation: Invocation): Remote | undefined {
 }
 
 /** Reports whether `RESPCAST_URL` decides where a command acts. @throws RespcastError */
-export function usesExportedUrl(invocation: Invocation): boolean {
+function usesExportedUrl(invocation: Invocation): boolean {
   return (
     invocation.url === undefined &&
     exportedUrl() !== '' &&
@@ -65,7 +65,7 @@ export function isLocal({ hostname }: URL): boolean {
   return hostname === 'localhost' || isLoopback(hostname.replaceAll(/[[\]]/g, ''))
 }
 
-/** Scripts that source `backend.env` rely on RESP, where users other than `backend` can log in. */
+/** `backend.env` sets the URL on the server's own machine too. There RESP is better, because users other than `backend` can log in. */
 function isOwnServer(text: string, invocation: Invocation): boolean {
   if (!URL.canParse(text)) return false
   const url = new URL(text)

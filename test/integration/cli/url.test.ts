@@ -91,60 +91,35 @@ test("any user can log in while RESPCAST_URL names this folder's server", async 
 const ADMIN = '--user admin --password-file admin'
 const BACKEND = { RESPCAST_PASSWORD: PASSWORD }
 
-// The columns are who bans if the URL is this folder's server, and if it is another or the folder has no configuration.
 test.each([
-  [ADMIN, {}, 'admin', undefined],
-  [ADMIN, BACKEND, 'admin', undefined],
-  ['', { RESPCAST_USERNAME: 'admin', RESPCAST_PASSWORD: 'root' }, 'admin', undefined],
-  ['', {}, 'default', undefined],
-  ['', { RESPCAST_PASSWORD: 'of-a-redis-client' }, 'default', undefined],
-  ['--requirepass in-the-file', {}, 'default', undefined],
-  ['', BACKEND, 'backend', 'backend'],
-  ['--user backend --password-file backend', {}, 'backend', 'backend'],
-])('ban %s with %j acts only on the server behind RESPCAST_URL', async (flags, env, own, other) => {
-  const options = { directives: { ...directives, requirepass: 'in-the-file' } }
-  const [local, far] = [await open.server(options), await open.server(options)]
-  const folder = benchFolder(local, 'requirepass in-the-file', 'http-api-users backend')
-  const passwords = folderWith({ admin: 'root', backend: Buffer.from(PASSWORD).toString('latin1') })
-  const logins = []
-  const ban = async (user, server, cwd, more = {}) => {
+  [ADMIN, BACKEND, 1, 'http-api-users'],
+  ['', { RESPCAST_USERNAME: 'admin', RESPCAST_PASSWORD: 'root' }, 1, 'http-api-users'],
+  ['', {}, 1, 'Set RESPCAST_PASSWORD'],
+  ['', { RESPCAST_PASSWORD: 'of-a-redis-client' }, 1, 'pass respcast.conf'],
+  ['--requirepass in-the-file', {}, 2, 'RESPCAST_URL cannot be combined with --requirepass'],
+])(
+  "ban %s with %j fails at a proxy of this folder's server, and is not repeated over RESP",
+  async (flags, env, code, remedy) => {
+    const server = await open.server({ directives: { ...directives, requirepass: 'in-the-file' } })
+    const folder = benchFolder(server, 'requirepass in-the-file', 'http-api-users backend')
+    const logins: string[] = []
     const RESPCAST_URL = await rewritingProxy(({ headers }) => {
-      logins.push(`${user} ${atob(headers.authorization?.slice(6) ?? '')}`)
+      logins.push(atob(headers.authorization?.slice(6) ?? ''))
       return server.httpPort
     })
-    const line = `ban ${user} ${flags.replace('-file ', `-file ${passwords}/`)}`
-    return (await commandWith({ ...env, ...more, RESPCAST_URL }, line, cwd)).code === 0
-  }
-  const ports = {
-    RESPCAST_CONF_PORT: `${local.port}`,
-    RESPCAST_CONF_HTTP_PORT: `${local.httpPort}`,
-  }
-  const isConfigured = flags.includes('requirepass') ? ports : {}
-  expect([
-    await ban('own', local, folder, isConfigured),
-    await ban('other', far, folder, isConfigured),
-    await ban('bare', far, passwords, ports),
-  ]).toEqual([true, Boolean(other), Boolean(other)])
-  const bans = async ({ url }) =>
-    JSON.parse((await commandWith(BACKEND, `revocations --json --url ${url}`)).output)
-      .revocations.map(({ user, by }) => `${user} ${by}`)
-      .sort()
-  expect(await bans(local)).toEqual([`jwt:own ${own}`])
-  expect(await bans(far)).toEqual(other ? [`jwt:bare ${other}`, `jwt:other ${other}`] : [])
-  expect(logins.join()).not.toMatch(flags === ADMIN ? /in-the-file|own admin/ : /in-the-file/)
-})
-
-test("standard input reaches this folder's server if its proxy passes only the WebSocket", async () => {
-  const [server, site] = [await start(), await open.server()]
-  const url = await rewritingProxy(({ url: path, headers }) => {
-    if (path === '/ws') return server.httpPort
-    delete headers['respcast-identity']
-    return site.httpPort
-  })
-  const options = { env: envOf({ url }), cwd: benchFolder(server), input: Buffer.from('hello') }
-  expect(await respcast(open, ['publish', 'a', '-'], options).ended).toMatchObject({ code: 0 })
-  expect((await commandWith(envOf(server), 'history a')).output).toContain('hello')
-})
+    const run = (line: string, login: Env) => commandWith({ ...login, RESPCAST_URL }, line, folder)
+    const line = `ban 42 ${flags.replace('-file ', `-file ${folderWith({ admin: 'root' })}/`)}`
+    expect(await run(line, env)).toMatchObject({ code, errors: expect.stringContaining(remedy) })
+    expect(await run('ban 43 respcast.conf', {})).toMatchObject({ code: 0 })
+    expect(await run('ban 44', BACKEND)).toMatchObject({ code: 0 })
+    const { revocations } = JSON.parse((await run('revocations --json', BACKEND)).output)
+    expect(revocations.map(({ user, by }) => `${user} ${by}`).sort()).toEqual([
+      'jwt:43 default',
+      'jwt:44 backend',
+    ])
+    expect(logins.join()).not.toContain('in-the-file')
+  },
+)
 
 test.each(['ban 42 --for 99999d', 'ban "a b"', 'explain 42 a --token a.b.c', 'undo x --json'])(
   '%s is rejected as over RESP, without connecting',
