@@ -68,22 +68,19 @@ function readVariable(variable: string, env: Environment): Statement[] {
     const words = value.words.slice(skipped)
     const hashes = value.hashes.map((at) => at - skipped)
     const line = [name, ...words].join(' ')
-    const resolved = name === 'user' ? words.flatMap((word) => ruleOf(word, env, where)) : words
+    const resolved = name === 'user' ? words.map((word) => ruleOf(word, env, where)) : words
     return { name, words: resolved, hashes, text: line, kind: 'environment', where }
   })
 }
 
-/** Replaces {@link PASSWORD_FROM} with the rules that add the password. */
-function ruleOf(word: string, env: Environment, where: string): string[] {
+/** Replaces {@link PASSWORD_FROM} with the rule that adds the password. */
+function ruleOf(word: string, env: Environment, where: string): string {
   const variable = PASSWORD_FROM.exec(word)?.[1]
-  if (variable === undefined) return [word]
+  if (variable === undefined) return word
   const password = toByteString(env[variable] ?? '')
   if (password === '')
     throw new ConfigError(where, '', 'user', `${variable} is not set`, 'Set it to the password.')
-  // deploy/compose of 0.5.0 read backslashes as escapes, so a backend may log in with their result.
-  const [unescaped = password, ...more] = splitWords(`"${password}"`) ?? []
-  const isOther = password.includes('\\') && more.length === 0 && unescaped !== password
-  return [password, ...(isOther ? [unescaped] : [])].map((one) => `>${one}`)
+  return `>${password}`
 }
 
 /** Accepts a pasted ACL file, even from a form that has joined its lines. */

@@ -15,9 +15,9 @@ test.each([...AWKWARD_PASSWORDS, '"enclosed"', ' spaces ', 'two\nlines\\\n and m
   },
 )
 
-test('deploy/compose also lets backend in with the result of escapes in its password', async () => {
+test('deploy/compose rejects backend with the result of escapes in its password', async () => {
   const { logsIn } = await startComposeGateway(String.raw`an \"escaped\" \\ password`)
-  expect(await logsIn('backend', 'an "escaped" \\ password')).toBe(true)
+  expect(await logsIn('backend', 'an "escaped" \\ password')).toBe(false)
 })
 
 test.each(AWKWARD_PASSWORDS)(

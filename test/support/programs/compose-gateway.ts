@@ -17,9 +17,9 @@ export const AWKWARD_PASSWORDS = [
   'pässwörd 密码 🔑 of a user',
 ]
 
-/** The variables with which a gateway of a checkout's `deploy/compose` runs. */
-export function composeVariables(password: string, root = ROOT): Record<string, string> {
-  const file = readFileSync(join(root, 'deploy/compose/compose.yml'), 'utf8')
+/** The variables with which a gateway of `deploy/compose` runs. */
+export function composeVariables(password: string): Record<string, string> {
+  const file = readFileSync(join(ROOT, 'deploy/compose/compose.yml'), 'utf8')
   return Object.fromEntries(
     [...file.matchAll(/^ +(RESPCAST_\w+): (.+)$/gm)].map(([, name = '', value = '']) => [
       name,
@@ -29,14 +29,14 @@ export function composeVariables(password: string, root = ROOT): Record<string, 
 }
 
 /**
- * Starts the built server of a checkout as its `deploy/compose` does, but standalone and on loopback.
+ * Starts the built server as `deploy/compose` does, but standalone and on loopback.
  *
  * @returns Its backend API, and a function that reports whether a user can log in.
  */
-export async function startComposeGateway(password: string, root = ROOT) {
+export async function startComposeGateway(password: string) {
   const [port, httpPort] = [await freePort(), await freePort()]
   const dir = folderWith({ 'jwt-secret': TEST_SECRET.toString() })
-  const configuration = readFileSync(join(root, 'deploy/compose/respcast.conf'), 'utf8')
+  const configuration = readFileSync(join(ROOT, 'deploy/compose/respcast.conf'), 'utf8')
   const file = join(dir, 'respcast.conf')
   writeFileSync(file, configuration.replaceAll('/run/secrets', dir).replace(/^upstream .*/m, ''))
   const server = respcast(
@@ -45,7 +45,7 @@ export async function startComposeGateway(password: string, root = ROOT) {
       ...[file, '--dir', dir, '--bind', '127.0.0.1', '--http-bind', '127.0.0.1'],
       ...['--port', `${port}`, '--http-port', `${httpPort}`, '--admin-port', '0'],
     ],
-    { env: composeVariables(password, root), main: join(root, 'dist/server/main.js') },
+    { env: composeVariables(password) },
   )
   await server.says('ready to accept connections')
   const logsIn = async (user: string, secret: string): Promise<boolean> => {

@@ -35,5 +35,6 @@ test('lines can start with their directive, and stand in numbered variables', ()
 test("a user's password can stand in its own variable, which must be set", () => {
   const env = { RESPCAST_CONF_USER: 'backend on password-from=SECRET +@all' }
   expect(linesOf('user', { ...env, SECRET: 'a" "b' })).toEqual(['backend on >a" "b +@all'])
+  expect(linesOf('user', { ...env, SECRET: 'a\\x41' })).toEqual(['backend on >a\\x41 +@all'])
   expect(() => linesOf('user', { ...env, SECRET: '' })).toThrow('SECRET is not set')
 })
