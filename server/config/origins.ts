@@ -76,7 +76,7 @@ export function allowsOrigin({ origin: rule, wildcard }: OriginRule, origin: str
 export function allowsOtherOwners({ wildcard }: OriginRule, isStrict: boolean): boolean {
   if (wildcard === undefined) return false
   const { label, domain } = wildcard
-  return REGISTRY.test(domain) || (SHARED_HOST.test(domain) && (isStrict || !label.includes('*-')))
+  return SHARED_HOST.test(domain) && (isStrict || !label.includes('*-'))
 }
 
 function readOrigin(entry: string): OriginRule {
@@ -113,8 +113,7 @@ function readOrigin(entry: string): OriginRule {
   const [label = '', ...rest] = labels.slice(at)
   const domain = rest.join('.')
   if (labels.includes('')) return fail(syntaxProblem(entry))
-  // Releases accepted `*.co.uk`, so that is only a warning.
-  if (rest.length < 2 || (REGISTRY.test(domain) && labels[0] !== '*'))
+  if (rest.length < 2 || REGISTRY.test(domain))
     return fail('matches domains that anyone can register; use * only in a subdomain of your own')
   if (label.startsWith('xn--')) return fail('cannot use * in a label with non-ASCII characters')
   return { origin, wildcard: { label, domain } }

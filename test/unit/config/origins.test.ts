@@ -53,6 +53,7 @@ describe('An entry of ws-allowed-origins', () => {
       'shop-*.com',
       '*shop.com',
       'a.shop.*',
+      '*.co.uk',
       'shop*.co.uk',
       'a.*.com.au',
     ].map((host) => [

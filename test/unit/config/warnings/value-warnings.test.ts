@@ -18,7 +18,6 @@ test.each([
   ['bind 127.0.0.1,::1', 'bind', 'contains a comma'],
   ['ws-allowed-origins https://a.example;', 'ws-allowed-origins', 'semicolon'],
   ...[
-    '*.co.uk',
     '*.vercel.app',
     'shop-*.vercel.app',
     '*shop.netlify.app',
