@@ -50,7 +50,7 @@ async function isReady(
   const url = readinessUrl(binds, port, config.boolean('http-tls'), path)
   try {
     const { status, text } = await ask(url, config)
-    // An older server lacks the path, and a directive may have put another route there.
+    // A directive such as `ws-path` may have put another route there.
     if (path !== '/readyz' && status !== 200 && status !== 503)
       return await isReady(config, port, '/readyz', label)
     process.stdout.write(`${label}${text}\n`)

@@ -51,7 +51,7 @@ export function readHistoryRule(words: readonly string[]): HistoryRule | string 
   }
 }
 
-/** Writes a rule's durations as plain numbers, because gateways compare rules as text, and earlier releases read no units. */
+/** Writes a rule's durations as plain numbers, because gateways compare rules as text. */
 export function canonicalRule(words: readonly string[]): readonly string[] {
   return words.map((word, at) => {
     const name = at > 0 && at % 2 === 0 ? (words[at - 1] ?? '').toLowerCase() : ''

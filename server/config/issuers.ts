@@ -8,7 +8,7 @@ import type { Value, ValueOf } from './values.ts'
 /**
  * Configuration of one issuer. Texts are byte strings, files absolute paths; empty is unset.
  *
- * Gateways compare a digest of this object's JSON. A property that some release lacks must be undefined at its default, so that
+ * Gateways compare a digest of this object's JSON. A property that the previous release lacks must be undefined at its default, so that
  * the digests stay equal during a rolling upgrade.
  */
 export interface IssuerSettings {

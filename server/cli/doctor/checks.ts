@@ -59,7 +59,7 @@ export async function* checksOf(url: string, plan: Plan): AsyncGenerator<Check> 
     yield ['secrets', failed(warning, 'Change it on the server, and wherever else it is used.')]
 
   const api = access.status === 'ok' ? given : undefined
-  const unknown = api ? skipped('an embedded or older server does not report it') : NEEDS_LOGIN
+  const unknown = api ? skipped('an embedded server does not report it') : NEEDS_LOGIN
   const isFenced = error && isCutOff(`${error.code} ${error.message}`)
   yield ['upstream', facts ? checkUpstream(facts) : isFenced ? CUT_OFF : unknown]
   if (facts) yield* upstreamWarnings(facts)
@@ -90,7 +90,7 @@ export async function* checksOf(url: string, plan: Plan): AsyncGenerator<Check> 
 
 /** @param error Of the request for the facts. */
 async function checkLogin(remote: Remote, api: Api, error?: BackendError): Promise<Finding> {
-  // An embedded or older server has only the operations. Their own errors follow a successful login.
+  // An embedded server has only the operations. Their own errors follow a successful login.
   const answer =
     error?.code === 'NOAPI' || error?.code === 'NOTFOUND'
       ? await invoke(api, 'position', { channel: 'bench:doctor' }).catch(caught)

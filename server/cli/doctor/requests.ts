@@ -14,7 +14,7 @@ export interface TimedFacts extends Facts {
   readonly receivedMs: number
 }
 
-const FIELDS: readonly (keyof Facts)[] = ['nowMs', 'address', 'forwardedFor', 'health']
+const FIELDS: readonly (keyof Facts)[] = ['nowMs', 'address', 'forwardedFor', 'health', 'secrets']
 
 /** The HTTP status of `/readyz`. */
 export async function fetchReadiness(url: string): Promise<number | BackendError> {

@@ -1,7 +1,6 @@
 // The checks of what the server reports about itself and its caller.
 
 import { BackendError } from '../../../shared/operations/error.ts'
-import { isUpstreamProblem } from '../../../shared/protocol/texts.ts'
 import { isPrivate } from '../../base/addresses.ts'
 import type { Facts } from '../../http/api/facts.ts'
 import { remedyOf } from '../../upstream/replies.ts'
@@ -31,12 +30,12 @@ export function checkReady(status: number, facts: Facts | undefined): Finding {
 export function checkUpstream({ health }: Facts): Finding {
   if (health === null) return NO_INFO
   if (!health.hasUpstream) return ok('none: the server is standalone')
-  const errors = health.hazards?.filter(({ level }) => level === 'error') ?? []
+  const errors = health.hazards.filter(({ level }) => level === 'error')
   if (errors.length > 0) {
     const remedies = new Set(errors.map(({ remedy }) => remedy))
     return failed(errors.map(({ cause }) => cause).join('; '), [...remedies].join(' '))
   }
-  const problems = health.upstreamProblems ?? health.problems.filter(isUpstreamProblem)
+  const problems = health.upstreamProblems
   for (const problem of problems) {
     const remedy = remedyForQuotedError(problem)
     if (remedy !== undefined)
@@ -56,7 +55,7 @@ export function checkUpstream({ health }: Facts): Finding {
   return ok(`it supports this configuration, ${history}`)
 }
 
-/** The problems of every release quote Redis' own error, which begins with a code in capitals. */
+/** A problem may quote Redis' own error, which begins with a code in capitals. */
 function remedyForQuotedError(problem: string): string | undefined {
   return [...problem.matchAll(/\b[A-Z]{3,} /g)]
     .map(({ index }) => remedyOf(problem.slice(index)))
