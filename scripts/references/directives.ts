@@ -9,6 +9,7 @@ import {
   REPLICATION_WITHOUT_EFFECT,
 } from '../../server/config/tables/keyspace.ts'
 import { PROCESS_WITHOUT_EFFECT } from '../../server/config/tables/process.ts'
+import { RETIRED_WITHOUT_EFFECT } from '../../server/config/tables/retired.ts'
 import { withGenerated } from './generated.ts'
 
 type Entry = readonly [name: string, spec: Spec]
@@ -25,8 +26,8 @@ You can set a directive in three places. Later ones override earlier ones:
 saves them to the file. Directives marked *start* need a restart. A *public* default applies when \`http-bind\` is on a
 public interface or a [proxy is trusted](../operate/proxies.md).
 
-See [Value syntax](#value-syntax) for units, lists, comments and secrets. Redis directives that have no effect are listed
-in [Ignored directives](compatibility.md#ignored-directives).
+See [Value syntax](#value-syntax) for units, lists, comments and secrets. Redis directives that have no effect, and
+retired ones, are listed in [Ignored directives](compatibility.md#ignored-directives).
 `
 
 const SYNTAX = `
@@ -115,6 +116,12 @@ const IGNORED = [
     reason: 'Respcast does not have these Redis and Valkey features and tuning options.',
     table: PROCESS_WITHOUT_EFFECT,
   },
+  {
+    title: 'Retired directives',
+    reason:
+      'Respcast has retired these directives of its own. Remove them from your configuration.',
+    table: RETIRED_WITHOUT_EFFECT,
+  },
 ] as const
 
 const BOUND_NAMES: ReadonlyMap<Bound, string> = new Map<Bound, string>([
@@ -184,9 +191,6 @@ type Group = readonly [reason: string, rows: readonly [name: string, initial: st
 
 /** The directives that have an effect. */
 export const EFFECTIVE: readonly Row[] = ${described(DIRECTIVES.filter(takesEffect))}
-
-/** Those of them that nothing reads. */
-export const UNUSED: readonly string[] = ${JSON.stringify(DIRECTIVES.filter(({ unused }) => unused).map(({ name }) => name))}
 
 /** The unsupported access restrictions. */
 export const RESTRICTING: readonly Row[] = ${described(DIRECTIVES.filter(({ closes }) => closes))}

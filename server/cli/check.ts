@@ -65,8 +65,8 @@ function inspect(config: Config, createsDir: boolean): Promise<Checked> {
 export async function check(args: readonly string[]): Promise<number> {
   const { flags, argv } = parse(CHECK, args)
   let warnings = 0
-  const warn = ({ directive, text, isDeprecation }: ValueWarning): void => {
-    if (!isDeprecation) warnings++
+  const warn = ({ directive, text }: ValueWarning): void => {
+    warnings++
     process.stderr.write(`warning: ${directive}: ${text}\n`)
   }
   const { openings, upstream, isWithoutBrowsers } = await checkConfiguration(argv, warn)

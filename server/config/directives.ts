@@ -15,6 +15,7 @@ import { PLAYGROUND } from './tables/playground.ts'
 import { PRESENCE } from './tables/presence.ts'
 import { PROCESS, PROCESS_WITHOUT_EFFECT } from './tables/process.ts'
 import { PUBLISHING } from './tables/publishing.ts'
+import { RETIRED_WITHOUT_EFFECT } from './tables/retired.ts'
 import { TOKENS } from './tables/tokens.ts'
 import { UPSTREAM } from './tables/upstream.ts'
 import { HTTP, HTTP_MESSAGES, WEBSOCKET } from './tables/websocket.ts'
@@ -42,6 +43,7 @@ export const SECTIONS = [
   { title: 'Replication', table: REPLICATION_WITHOUT_EFFECT },
   { title: 'Cluster', table: CLUSTER_WITHOUT_EFFECT },
   { title: 'Other parts of Redis and Valkey', table: PROCESS_WITHOUT_EFFECT },
+  { title: 'Retired', table: RETIRED_WITHOUT_EFFECT },
 ] as const
 
 type Tables = typeof LISTENERS &
@@ -65,7 +67,8 @@ type Tables = typeof LISTENERS &
   typeof PERSISTENCE_WITHOUT_EFFECT &
   typeof REPLICATION_WITHOUT_EFFECT &
   typeof CLUSTER_WITHOUT_EFFECT &
-  typeof PROCESS_WITHOUT_EFFECT
+  typeof PROCESS_WITHOUT_EFFECT &
+  typeof RETIRED_WITHOUT_EFFECT
 
 /** Any directive's name. */
 export type DirectiveName = keyof Tables

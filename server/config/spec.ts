@@ -15,7 +15,7 @@ export type DirectiveType =
 
 /**
  * The time from which a value counts: `live` at once, also by CONFIG SET; `start` from the next start on; `none` never,
- * it is kept so that this server starts with the configuration of a Redis or Valkey.
+ * it is kept so that this server starts with the configuration of a Redis, a Valkey or an earlier release.
  */
 type Effect = 'live' | 'start' | 'none'
 
@@ -47,10 +47,6 @@ export interface FileTraits {
 export interface Traits {
   /** Other names, accepted everywhere and reported by CONFIG GET where asked for. */
   readonly aliases?: readonly string[]
-  /** Makes a start and `--check` warn if it is set. A sentence that names its successor, or says what to do. */
-  readonly deprecated?: string
-  /** Nothing reads it. Unlike an `effect` of `none`, that causes no warning. */
-  readonly unused?: true
   /** Unit of a number. With a unit of time, the value may also be a duration such as `5m`. */
   readonly unit?: string
   /** CONFIG SET may change it. Default: unless `effect` is `start`. */

@@ -91,12 +91,6 @@ export const PROCESS = {
     'Number of databases that SELECT accepts. None of them stores keys.',
     AT_START,
   ),
-  // Not in the table of Redis directives without effect: those cause a warning, which fails `--check --strict`.
-  'warm-up': boolean('yes', 'Has no effect. Deprecated.', {
-    ...AT_START,
-    deprecated: 'It has no effect, so remove it.',
-    unused: true,
-  }),
   'drain-grace-seconds': seconds(
     5,
     'How long a draining server still accepts connections, so that the load balancer notices the 503 from `/readyz`.',

@@ -55,7 +55,6 @@ export function valueWarnings(
   return [
     ...secretWarnings(settings),
     ...wordWarnings(writtenWords(settings)),
-    ...deprecations(settings),
     ...replacedLists(settings),
     ...unusedGroupRoles(settings),
     ...durationWarnings(settings),
@@ -171,18 +170,6 @@ function wordMistake({ directive, word, kind }: WrittenWord): string | undefined
   }
   const bare = directive === 'ws-allowed-origins' ? word.replace(/,$/, '') : word
   return findTextMistake(bytes) ?? findWordMistake(fromByteString(bare), kind)
-}
-
-function deprecations(settings: Settings): ValueWarning[] {
-  return DIRECTIVES.flatMap(({ name, deprecated }) =>
-    deprecated === undefined || settings.source(name).kind === 'default'
-      ? []
-      : {
-          directive: name,
-          text: `the directive is deprecated. ${deprecated}`,
-          isDeprecation: true,
-        },
-  )
 }
 
 function replacedLists(settings: Settings): ValueWarning[] {

@@ -2,6 +2,4 @@
 export interface ValueWarning {
   readonly directive: string
   readonly text: string
-  /** `--strict` does not count it, because a deprecated name keeps working. */
-  readonly isDeprecation?: true
 }

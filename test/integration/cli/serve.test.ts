@@ -167,7 +167,7 @@ describe('a process that cannot serve', () => {
       const taken = `${(holder.address() as AddressInfo).port}`
       const args = ['--bind', '127.0.0.1', '--port', '0', '--http-port', '0', '--admin-port', '0']
       args[args.indexOf(`--${directive}`) + 1] = taken
-      const errors = await refusal(serveHere, folderWith(), [...args, '--warm-up', 'no'])
+      const errors = await refusal(serveHere, folderWith(), args)
       expect(errors).toContain(`127.0.0.1:${taken}`)
       expect(errors).toContain('EADDRINUSE')
       expect(errors).toContain(`--${directive} <port>`)

@@ -71,16 +71,16 @@ test('names rules that match nothing useful or never apply', async () => {
   expect(errors).toMatch(/^warning: presence: .* the channel named 'yes'/m)
 })
 
-test.each(['yes', 'no'])(
-  '--strict warns of the deprecated warm-up %s, and accepts it',
-  async (value) => {
-    const cwd = configured(`${CLOSED}warm-up ${value}\n`)
-    expect(await runHere(cwd, () => check(['--strict', 'a.conf']))).toMatchObject({
-      code: 0,
-      errors: 'warning: warm-up: the directive is deprecated. It has no effect, so remove it.\n',
-    })
-  },
-)
+test.each([
+  [[], 0],
+  [['--strict'], 1],
+])('%j warns of a retired directive, and exits with %i', async (flags, code) => {
+  const cwd = configured(`${CLOSED}warm-up no\n`)
+  expect(await runHere(cwd, () => check([...flags, 'a.conf']))).toMatchObject({
+    code,
+    errors: expect.stringContaining('no effect in Respcast: warm-up. Remove them.'),
+  })
+})
 
 test('with --strict a configuration that leaves nothing open is good', async () => {
   const outcome = await runHere(configured(CLOSED), () => check(['--strict', 'a.conf']))

@@ -217,7 +217,6 @@ export const EFFECTIVE: readonly Row[] = [
   ["loglevel","debug, verbose, notice, warning, nothing","notice","live","Log verbosity."],
   ["hide-user-data-from-log","yes, no","no","live","Keep channel names, user names and arguments out of the log."],
   ["databases","1..2^31-1","16","start","Number of databases that SELECT accepts. None of them stores keys."],
-  ["warm-up","yes, no","yes","start","Has no effect. Deprecated."],
   ["drain-grace-seconds","seconds, 0..2^31-1","5","live","How long a draining server still accepts connections, so that the load balancer notices the 503 from /readyz."],
   ["drain-seconds","seconds, 0..2^31-1","30","live","Period after drain-grace-seconds over which clients are gradually disconnected, so that they move to other servers. 0 disconnects all at once. With no other gateway to move to, a signal drains only if you set one of the two."],
   ["stop-timeout","0..86400 seconds","0","live","How long the process waits for slow clients, hooks and the upstream after the drain, before it exits. 0 is unlimited."],
@@ -236,9 +235,6 @@ export const EFFECTIVE: readonly Row[] = [
   ["cluster-port","0..65535","0","start","Bus port shown in CLUSTER NODES. Nothing listens on it. 0 means the port plus 10000."],
   ["cluster-announce-bus-port","0..65535","0","live","Overrides the bus port in CLUSTER NODES. 0 means no override."],
 ]
-
-/** Those of them that nothing reads. */
-export const UNUSED: readonly string[] = ["warm-up"]
 
 /** The unsupported access restrictions. */
 export const RESTRICTING: readonly Row[] = [
@@ -426,4 +422,6 @@ export const IGNORED: readonly Group[] = [["Respcast stores no keys.", [
   ["enable-module-command","no","fixed"],
   ["tls-dh-params-file","\"\"","kept"],
   ["tls-session-cache-size","20480","kept"],
+]], ["Respcast has retired these directives of its own. Remove them from your configuration.", [
+  ["warm-up","yes","fixed"],
 ]]]
