@@ -81,7 +81,8 @@ test.each([
   ['rejected a command for k (OOM command not allowed)', 'maxmemory'],
   ['rejected HELLO: ERR max number of clients reached', 'maxclients'],
   ['rejected a command for k (MISCONF Errors writing)', 'disk'],
-])('doctor has the remedy for a server without hazards whose upstream %s', (problem, remedy) => {
+])('doctor has the remedy for an upstream that %s', (problem, remedy) => {
   const problems = [`upstream: a:1 ${problem}`, 'history: no gateway is recording']
-  expect(checkUpstream({ health: { problems, hasUpstream: true } }).remedy).toContain(remedy)
+  const health = { problems, upstreamProblems: problems, hazards: [], hasUpstream: true }
+  expect(checkUpstream({ health }).remedy).toContain(remedy)
 })

@@ -1,4 +1,4 @@
-import { EFFECTIVE, IGNORED, RESTRICTING, UNUSED } from './directive-data.ts'
+import { EFFECTIVE, IGNORED, RESTRICTING } from './directive-data.ts'
 
 /** A directive as the manual describes it. */
 interface Directive {
@@ -24,7 +24,7 @@ const WITHOUT_EFFECT = new Map([
   ...IGNORED.flatMap(([reason, rows]) =>
     rows.map(([name, initial, change]): Entry => [
       name,
-      { type: 'as in Redis or Valkey', initial, change, meaning: `No effect. ${reason}` },
+      { type: 'ignored', initial, change, meaning: `No effect. ${reason}` },
     ]),
   ),
 ])
@@ -37,7 +37,7 @@ export const DIRECTIVES: ReadonlyMap<string, Directive> = new Map([
 
 /** Reports whether a directive is accepted only for compatibility. */
 export function isIgnored(name: string): boolean {
-  return WITHOUT_EFFECT.has(name) || UNUSED.includes(name)
+  return WITHOUT_EFFECT.has(name)
 }
 
 /** Reports whether CONFIG SET accepts a directive. The server decides about directives that the manual does not list. */

@@ -19,6 +19,5 @@ test('offers to edit exactly the directives that the server allows to change', (
 
 test('knows which directives have no effect', () => {
   const differing = VISIBLE.filter(({ name, effect }) => isIgnored(name) !== (effect === 'none'))
-  // The server does not mark it, because that would make `--check --strict` fail.
-  expect(differing.map(({ name }) => name)).toEqual(['warm-up'])
+  expect(differing).toEqual([])
 })
