@@ -87,7 +87,7 @@ spec:
             matchLabels: { app: respcast }
       containers:
         - name: respcast
-          image: respcast:0.6.0
+          image: respcast:0.7.0
           args: [/etc/respcast/respcast.conf]
           env:
             - name: RESPCAST_CONF_REQUIREPASS
