@@ -11,7 +11,7 @@ export const PLATFORM_TAGS = [
 ]
 
 const OTHER_TIERS = `Other tiers (see docs/internals/testing.md):
-  npm run test:integration  a standalone server in depth, and earlier releases; needs only Node.js
+  npm run test:integration  a standalone server in depth, and released data; needs only Node.js
   npm run test:fleet        gateways, workers and conformance; needs Valkey or Redis
   npm run test:browser      the client, console, playground and examples; needs Chromium
   bash .ci/release          packages, other languages, proxies and the soak test`
