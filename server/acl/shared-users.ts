@@ -66,9 +66,9 @@ export class SharedUsers implements SharedPart {
     return this.#overrides.names
   }
 
-  /** The digest of the configured users. */
-  get digest(): string | undefined {
-    return this.#deploy?.digest
+  /** The digest of the configured users; empty on a server that shares none. */
+  get digest(): string {
+    return this.#deploy?.digest ?? ''
   }
 
   /** Reports whether a user is missing because the fleet's configuration lacks it, and not because a command deleted it. */
@@ -283,12 +283,10 @@ export class SharedUsers implements SharedPart {
   }
 
   /** Reports whether a shared value is a change made after this gateway first synced, or one that it has already checked. */
-  #isExpected(version: number, { origin, isRestored = false }: Change): boolean {
+  #isExpected(version: number, { isRestored = false }: Change): boolean {
     const { isTracked, sinceMs } = this.#config
     if (!isTracked) return true
-    // Older gateways count versions from 1, so their commands are recognized by the user who sent them.
-    const isCommand = origin !== undefined && origin.user !== ''
-    return sinceMs !== undefined && (version > sinceMs || isCommand || isRestored)
+    return sinceMs !== undefined && (version > sinceMs || isRestored)
   }
 
   /** The user that a shared definition amounts to here. Lifts the limit on `default` once it has no effect. */

@@ -17,7 +17,7 @@ interface Acknowledgement {
 
 const LINE = /^([0-9a-f]{16}) (\d+-\d+) ([0-9a-f]{16}) (\d{1,10})$/
 
-/** Precedes the line of an entry that was not stored. It is a line of its own so that older gateways skip it and still read the confirmation. */
+/** Precedes the line of an entry that was not stored. */
 const UNSTORED = 'unstored'
 
 /**

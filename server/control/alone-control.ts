@@ -24,7 +24,7 @@ export function aloneControl(clock: Clock, describe: () => NodeFacts): Control {
     onFence: () => {},
     checkLease: () => {},
     get self() {
-      return { ...describe(), id: '', number: 0, applied: '', parts: [] }
+      return { ...describe(), id: '', number: 0, applied: '' }
     },
     nodes: [],
     questions: undefined,

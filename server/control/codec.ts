@@ -25,7 +25,6 @@ export type Rejection = 'unsigned' | 'forged' | 'broken'
 
 const UUID = /^[0-9a-f]{16}$/
 const STREAM_ID = /^\d{1,20}-\d{1,20}$/
-const PART = /^[a-z]{1,8}$/
 const REGISTER_KEY = /^[a-z]{1,8}:[\x00-\xff]+$/
 const BYTES = /^[\x00-\xff]*$/
 const ASCII = /^[\x20-\x7e]*$/
@@ -225,7 +224,7 @@ function detached(text: string): string {
 /** A gateway's record as the registry has it. Its id and its number stand beside it. */
 export function encodeNode(record: NodeRecord): string {
   const { name, version, addresses, startedAtMs, clients, sessions, subscriptions } = record
-  const { applied, isDraining, digests, parts, clockSkewMs, differingUsers: users } = record
+  const { applied, isDraining, digests, clockSkewMs, differingUsers: users } = record
   let bytes = 0
   const fits = (user: string): boolean => (bytes += asciiJson(user).length + 1) <= NODE_NAMES_BYTES
   const differingUsers = users && { names: users.names.filter(fits), count: users.count }
@@ -243,7 +242,6 @@ export function encodeNode(record: NodeRecord): string {
     mergesRevocations: record.mergesRevocations,
     mergesChannelRechecks: record.mergesChannelRechecks,
     digests,
-    parts,
     clockSkewMs,
     differingUsers,
   })
@@ -251,14 +249,13 @@ export function encodeNode(record: NodeRecord): string {
 
 /**
  * Reads a gateway's record. Unlike an entry it is taken whatever it is, each field for itself: a gateway of another version, which
- * writes more or less, has to confirm as any other.
+ * writes more or less, has to confirm as any other, and its name and version have to be readable to reject it.
  */
 export function decodeNode(id: string, number: number, text: string): NodeRecord {
   const parsed = text.length <= NODE_BYTES ? parseJson(text) : undefined
   const fields = isObject(parsed) ? parsed : {}
   const addresses = isObject(fields['addresses']) ? fields['addresses'] : {}
   const digests = isObject(fields['digests']) ? fields['digests'] : {}
-  const parts = Array.isArray(fields['parts']) ? (fields['parts'] as readonly unknown[]) : []
   const skewMs = fields['clockSkewMs']
   const textOf = (value: unknown): string => (isText(value, TEXT_UNITS) ? value : '')
   const countOf = (value: unknown): number => (isCount(value, 0) ? value : 0)
@@ -279,15 +276,12 @@ export function decodeNode(id: string, number: number, text: string): NodeRecord
     applied: textOf(fields['applied']),
     isDraining: fields['isDraining'] === true,
     ...(fields['isJoining'] === true && { isJoining: true }),
-    ...(fields['mergesRevocations'] === true && { mergesRevocations: true }),
-    ...(fields['mergesChannelRechecks'] === true && { mergesChannelRechecks: true }),
     digests: {
       issuers: textOf(digests['issuers']),
       acl: textOf(digests['acl']),
-      ...(textOf(digests['keys']) !== '' && { keys: textOf(digests['keys']) }),
-      ...(textOf(digests['users']) !== '' && { users: textOf(digests['users']) }),
+      keys: textOf(digests['keys']),
+      users: textOf(digests['users']),
     },
-    parts: parts.filter((part) => isText(part, TEXT_UNITS, PART)),
     clockSkewMs: isCount(skewMs, Number.MIN_SAFE_INTEGER) ? skewMs : undefined,
     differingUsers: differingUsersOf(fields['differingUsers']),
   }

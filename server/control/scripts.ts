@@ -63,8 +63,7 @@ end
 `
 
 /**
- * Reads the tombstones that have not expired. They are pairs of an expiry time and a text in the state's field `stopped`, which older
- * gateways do not read.
+ * Reads the tombstones that have not expired. They are pairs of an expiry time and a text in the state's field `stopped`.
  */
 const TOMBSTONES = `
 local tombstones, kept, lastStop = {}, {}, 0

@@ -34,10 +34,7 @@ import { SkewWatch } from './membership/skew-watch.ts'
 import type { CommitAnswer, ControlStore, Heartbeat, LoggedEntry, SeenNode } from './store.ts'
 
 /** What a gateway says of itself in the registry, but for what the control plane knows. */
-export type NodeFacts = Omit<
-  NodeRecord,
-  'id' | 'number' | 'applied' | 'parts' | 'clockSkewMs' | 'isJoining'
->
+export type NodeFacts = Omit<NodeRecord, 'id' | 'number' | 'applied' | 'clockSkewMs' | 'isJoining'>
 
 /** Everything that the control plane of a gateway with an upstream works with. */
 interface SharedControlParts {
@@ -276,7 +273,6 @@ export class SharedControl implements Control, ControlUser {
       id: this.#id,
       number: this.#number,
       applied: this.#follower.position.id,
-      parts: [...this.#shared.keys()],
       clockSkewMs: this.#parts.sharedClock.skewMs,
       isJoining: this.#isJoining || undefined,
     }

@@ -65,8 +65,10 @@ interface Described {
   readonly worker?: WorkerLink | undefined
 }
 
+type SettingsDigests = Pick<NodeFacts['digests'], 'issuers' | 'acl'>
+
 /** The digests of the settings that gateways have to share: they change with the configuration alone. */
-export function nodeDigests(config: Settings): NodeFacts['digests'] {
+export function nodeDigests(config: Settings): SettingsDigests {
   return {
     issuers: digestOf(issuerTerms(config)),
     acl: digestOf(aclTerms(config)) + hookSuffix(config),
@@ -74,8 +76,8 @@ export function nodeDigests(config: Settings): NodeFacts['digests'] {
 }
 
 /**
- * `-<digest>` of the `publish-hook` lines; empty without any. It extends the ACL digest, so that releases without hooks, which would let
- * messages pass unchecked, report the difference too. Hosts and ports may differ between machines, and a query may hold a secret.
+ * `-<digest>` of the `publish-hook` lines; empty without any. It is a part of the ACL digest, where the previous release compares
+ * it. Hosts and ports may differ between machines, and a query may hold a secret.
  */
 function hookSuffix(config: Settings): string {
   const terms = hookLinesOf(config).map(({ pattern, url }) => [pattern, url.pathname])
@@ -92,7 +94,7 @@ export function nodeFacts(
   { clients, config, drain, issuers, registry, sharedUsers, tokens, worker }: Described,
   addresses: NodeAddresses,
   startedAtMs: number,
-  digests: NodeFacts['digests'],
+  digests: SettingsDigests,
 ): NodeFacts {
   const name = config.text('node-name') || nameOf(config, addresses)
   return {
@@ -108,8 +110,10 @@ export function nodeFacts(
       registry.channelCount('shard') +
       registry.patternCount,
     isDraining: drain.isDraining,
+    // 0.6.0 reads both announcements, and merges nothing beside a gateway that lacks them.
     mergesRevocations: config.boolean('token-merge-revocations') || undefined,
     mergesChannelRechecks: config.boolean('token-merge-channel-rechecks') || undefined,
+    // 0.6.0 reads both digests too. It takes a missing `users` for other users, and holds back a deploy's edits.
     digests: { ...digests, keys: keysDigest(issuers), users: sharedUsers.digest },
     differingUsers: { names: sharedUsers.differing, count: sharedUsers.differing.length },
   }
@@ -148,7 +152,7 @@ const KEYS = new Set([
 /** What decides which user a token becomes. */
 function issuerTerms(config: Settings): string {
   const maxTokenBytes = config.memory('jwt-max-token-size')
-  // Omitted at its default, so that the digest equals that of releases without the directive.
+  // Omitted at its default, so that the digest equals that of the previous release.
   const size = maxTokenBytes === MAX_TOKEN_BYTES ? [] : [maxTokenBytes]
   return JSON.stringify(
     [...issuersOf(config), ...size],

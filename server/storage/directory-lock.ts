@@ -48,7 +48,7 @@ interface Holder {
   readonly startedMs: number
   /** Time of the lock; milliseconds since 1970. */
   readonly sinceMs: number
-  /** See {@link LockOptions}. Absent if an earlier release holds it. */
+  /** See {@link LockOptions}. Absent from a lock file that an earlier release left. */
   readonly group?: string
   /** The kernel's id of a worker thread, which can be terminated while its process lives on. Absent for the main thread. */
   readonly thread?: number | undefined

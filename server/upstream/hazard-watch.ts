@@ -15,7 +15,7 @@ const MOST_CHANNELS = 10_000
 /** Redis' default. */
 const DATABASES = 16
 
-/** The gateways of every release subscribe to their namespace's channel with this ending. */
+/** Every gateway subscribes to its namespace's channel with this ending. */
 const CONTROL_SUFFIX = '}:ctl'
 
 /** Polls one node for hazards, and logs each when it begins and ends. It does without any command that the node lacks or denies. */

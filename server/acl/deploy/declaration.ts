@@ -5,7 +5,7 @@ import { MARKS, type Edit, type Namespace } from '../../control/part.ts'
 /** The digests of one kind that are kept for a user. An older definition counts as a new one. */
 const MAX_DIGESTS = 32
 
-/** A mark, because released gateways carry any mark but stop at an unknown prefix. The digit is the format's version. */
+/** A mark, because a gateway carries any mark but stops at an unknown prefix. The digit is the format's version. */
 const PREFIX = 'u1:'
 
 /** What the upstream remembers of a configured user: digests of its definitions, newest first. */

@@ -143,7 +143,7 @@ export class Deploy {
     return !exists && issuersOf(settings).some(({ ceiling }) => ceiling === name) ? 'apply' : 'wait'
   }
 
-  /** Earlier releases store no declarations, but a seed that no command has changed is what they were configured with. */
+  /** Data stored by earlier releases has no declarations. There, a seed that no command has changed is the configured definition. */
   #declarationOf(name: string): Declaration | undefined {
     const { namespace, keyOf, sharedRules } = this.#parts
     const stored = readDeclaration(namespace, name)

@@ -169,7 +169,7 @@ end`
  * | `s<user><n>`      | `<end of its window> i<id>`, oldest first                             |
  * | `q<n>`            | `<due> <user>`: each user once, from `head` up to `tail`, for sweeps  |
  *
- * Released gateways run their own scripts on the same hash. To them, {@link GUESTS} is a user like any other.
+ * {@link GUESTS} is stored as a user like any other.
  *
  * ARGV: 1 user, 2 window in ms, 3 `<limit> <limit of a store that is above that>`, 4 limit of the user, 5 `keptMs`, 6 channel of the notes. Then for each message: `i<id>`, digest,
  * index, action, channel, payload, and its note or nothing. The action is `check`, `drop`, or a number to add to the receiver count.

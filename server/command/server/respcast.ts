@@ -163,7 +163,7 @@ function writeNode(reply: ReplyWriter, node: NodeRecord, state: NodeState): void
   writeFields(reply, [
     ['issuers', node.digests.issuers],
     ['acl', node.digests.acl],
-    ['keys', node.digests.keys ?? ''],
+    ['keys', node.digests.keys],
   ])
   writeField(reply, 'clock-skew', node.clockSkewMs)
   reply.bulk('differing-users')

@@ -18,15 +18,10 @@ interface Admission {
 
 /** Finds room for the records of one TOKEN REVOKE. @returns The quota that has none. */
 export function admit(server: Services, orders: readonly RevocationOrder[]): Admission | Quota {
-  const { config, control, sharedClock, tokens } = server
+  const { config, sharedClock, tokens } = server
   const table = tokens.revocations
-  // An older gateway would keep the summaries in addition to their records.
-  const merges =
-    config.boolean('token-merge-revocations') &&
-    control.nodes.every(({ mergesRevocations }) => mergesRevocations)
-  const mergesRechecks =
-    config.boolean('token-merge-channel-rechecks') &&
-    control.nodes.every(({ mergesChannelRechecks }) => mergesChannelRechecks)
+  const merges = config.boolean('token-merge-revocations')
+  const mergesRechecks = config.boolean('token-merge-channel-rechecks')
   const summaries: Summary[] = []
   const nowMs = Math.floor(sharedClock.wallMs())
   let atMs = nowMs

@@ -66,7 +66,6 @@ export async function fleetDryRun(
   const coversLive = read.live ?? (read.now && subjectNameOf(order) !== undefined)
   const counted = { ...order, ...(coversLive && { beforeMs: undefined }) }
   const target = order.kind === 'all' ? [] : [order.target]
-  // Gateways of every release accept these words.
   const options = optionWords({ ...counted, expiresAtMs: undefined, atMs: 0 })
   const words = ['TOKEN', 'REVOKE', order.kind, ...target, ...options, 'DRYRUN']
   // Each gateway knows only the tokens of its own sessions.

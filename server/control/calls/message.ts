@@ -27,7 +27,7 @@ export interface CallResponse {
   readonly body: string
 }
 
-/** Marks calls and responses on the channels that they share with questions and confirmations. Older gateways skip them. */
+/** Marks calls and responses on the channels that they share with questions and confirmations. */
 const MARK = '!'
 
 const CALL = /^([0-9a-f]{16}) (\d{1,15}) (\d{1,15}) (\d{1,4}) (\d{1,10}) ([a-z-]+)\n/

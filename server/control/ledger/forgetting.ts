@@ -18,7 +18,7 @@ const MAX_DELAYED_KEYS = 100_000
 /** In a shared upstream, a lift is remembered for 30 days. A gateway whose disk is older brings the revocation back, which opens nothing. */
 const DELETION_MS = 30 * 86_400_000
 
-/** Lower versions are the counters of an early release, and say nothing about a deletion's age. */
+/** Lower versions are counters in data stored by an early release, and say nothing about a deletion's age. */
 const FIRST_TIME_MS = 1e12
 
 interface ForgettingHost {

@@ -15,11 +15,6 @@ const SETTINGS_DIFFER =
 const KEYS_DIFFER =
   'it trusts different token keys. Install the same secrets and key files on both, and send SIGHUP'
 
-/** Reports whether two gateways differ in a digest that both report. */
-export function differsIn(what: keyof Digests, own: Digests, other: Digests): boolean {
-  return own[what] !== undefined && other[what] !== undefined && own[what] !== other[what]
-}
-
 /** Logs each mismatch with another gateway once, and its resolution. */
 export class MismatchWatch {
   readonly #clock: Clock
@@ -41,7 +36,7 @@ export class MismatchWatch {
       for (const what of COMPARED_DIGESTS) {
         const key = `${id} ${what}`
         const mismatch = before.get(key) ?? { sinceMs: nowMs }
-        if (!differsIn(what, own, digests)) {
+        if (own[what] === digests[what]) {
           if (mismatch.logged)
             this.#log.info({ node, what }, 'the configuration matches the other gateway again')
           continue

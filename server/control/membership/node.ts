@@ -35,21 +35,19 @@ export interface NodeRecord {
   readonly isDraining: boolean
   /** It has not read the shared state yet, and serves only after a heartbeat without this flag. */
   readonly isJoining?: true | undefined
-  /** It has `token-merge-revocations yes`. */
+  /** It has `token-merge-revocations yes`. Only written, and absent from the records of peers. */
   readonly mergesRevocations?: true | undefined
-  /** It has `token-merge-channel-rechecks yes`. */
+  /** It has `token-merge-channel-rechecks yes`. Only written too. */
   readonly mergesChannelRechecks?: true | undefined
   /** SHA-256, 16 digits, of its issuers and of its settings about the ACL, with a suffix for publish hooks: gateways of one namespace have the same. */
   readonly digests: {
     readonly issuers: string
     readonly acl: string
-    /** Of the thumbprints of its token keys. Undefined for a release that does not report them. */
-    readonly keys?: string | undefined
-    /** Of its configured users, which differ during a deploy. Undefined for a release that does not report them. */
-    readonly users?: string | undefined
+    /** Of the thumbprints of its token keys. */
+    readonly keys: string
+    /** Of its configured users, which differ during a deploy. Empty on a standalone server. */
+    readonly users: string
   }
-  /** Kinds of entries that it can apply: prefixes of parts. */
-  readonly parts: readonly string[]
   /** How far its clock is ahead of the upstream's, in ms; undefined if it has not reported that. */
   readonly clockSkewMs?: number | undefined
   /** Users whose shared definition overrides its local configuration. The registry holds as many names as fit, and the full count. */

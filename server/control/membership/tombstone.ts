@@ -1,6 +1,5 @@
 import type { Signature } from '../signature.ts'
 
-/** Older gateways skip a message with this form. */
 const TOMBSTONE = /^-([0-9a-f]{16}):(\S{1,64})$/
 
 /** Most bytes of a tombstone. */

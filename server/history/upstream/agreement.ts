@@ -7,14 +7,13 @@ const ROLLBACK_VOTE_MS = 10_000
 /**
  * The part of CHECK_IN that renews a membership and decides which rules are in effect. An outage must not look like agreement, so `:members`
  * also holds *votes*, which outlast a lease: `<end> <digest> <time of the last check-in> <record>`. Each gateway keeps one under `<id>:vote`,
- * and an expired membership becomes one. The scripts of earlier releases count a vote as a member, and their gateways skip its record as
- * unreadable. A draining gateway has no say, because it may be killed before it checks out.
+ * and an expired membership becomes one. A draining gateway has no say, because it may be killed before it checks out.
  *
  * The upstream can lose data, so each gateway brings back the rules and the dissent that it last saw. The rules with the higher *rank*
  * win. It is the time of their agreement, or the negated time for rules that were only the first to arrive, so that the oldest of those win.
  * The field `agreed` is `<rank> <digest>`.
  *
- * Leaves `rules`, `rank`, `records`, `dissent` and `isMixed`.
+ * Leaves `rules`, `rank`, `records` and `dissent`.
  */
 export const AGREEMENT = `
 local members, id, leaseMs, own = state .. ':members', ARGV[1], tonumber(ARGV[2]), ARGV[4]
@@ -52,7 +51,7 @@ put(id, string.format('%d ', now + leaseMs) .. digest .. ' ' .. ARGV[3])
 put(id .. ':vote', voteOf(entries[id]))
 
 local before, agreed, replaced = unpack(redis.call('HMGET', state, 'rules', 'agreed', 'replaced'))
-local records, dissent, isMixed = {}, {}, false
+local records, dissent = {}, {}
 for key, entry in pairs(entries) do
   local isExpired = entry.endsAt <= now
   -- If no member was left, the time since was an outage.
@@ -70,14 +69,10 @@ for key, entry in pairs(entries) do
       dissent[#dissent + 1] = key
       dissent[#dissent + 1] = voteOf(entry)
     end
-    isMixed = isMixed or not string.find(entry.record, '"hasShares":true', 1, true)
   end
 end
 
-local rank, ranked = string.match(agreed or '', '^(-?%d+) (%x+)$')
-rank = tonumber(rank) or -now
--- An earlier release changes the rules without the field.
-if before and ranked and ranked ~= redis.sha1hex(before) then rank = math.max(now, rank + 1) end
+local rank = tonumber((string.match(agreed or '', '^(-?%d+) %x+$'))) or -now
 local rules, globs, seenRank = before, nil, tonumber(ARGV[9])
 if seenRank and (not before or rank < seenRank) then rules, globs, rank = ARGV[7], ARGV[8], seenRank end
 if not rules then

@@ -23,11 +23,10 @@ local function serving(leased)
   end
   return records
 end
-local function canDelete(record) return string.find(record, '"canDelete":true', 1, true) end
 `
 
 /**
- * Sends a question to the inbox of each serving gateway that has one. ARGV: see {@link SERVING}, then the question; or none, to do nothing.
+ * Sends a question to the inbox of each serving gateway. ARGV: see {@link SERVING}, then the question; or none, to do nothing.
  *
  * @returns Their records.
  */
@@ -35,36 +34,28 @@ export const ROLL_CALL = scriptOf(`${ALWAYS}${SERVING}
 local asked = {}
 if #ARGV == 0 then return asked end
 for id, record in pairs(serving(ARGV[1])) do
-  if canDelete(record) then
-    redis.call('SPUBLISH', state .. ':inbox:' .. id, ARGV[2])
-    asked[#asked + 1] = record
-  end
+  redis.call('SPUBLISH', state .. ':inbox:' .. id, ARGV[2])
+  asked[#asked + 1] = record
 end
 return asked
 `)
 
 /**
- * Deletes messages. It leaves no tombstone and does not raise the floor, so every release reads the list as if they had never been there.
+ * Deletes messages. It leaves no tombstone and does not raise the floor, so the list reads as if they had never been there.
  *
- * ARGV: as {@link LIMITS}, see {@link SERVING}, the channel, then epoch and number of each message; or none, to do nothing.
+ * ARGV: as {@link LIMITS}, the channel, then epoch and number of each message; or none, to do nothing.
  *
- * @returns How many were kept; or the records of the gateways that would take the deletion for an XTRIM, and then nothing is deleted.
+ * @returns How many were kept.
  */
 export const DELETE = scriptOf(`${ALWAYS}
-if #ARGV == 0 then return 0 end${TAILS}${LIMITS}${SERVING}${SEARCH}
-local outdated = {}
-for _, record in pairs(serving(ARGV[rest])) do
-  if not canDelete(record) then outdated[#outdated + 1] = record end
-end
-if #outdated > 0 then return outdated end
-
-local channel = ARGV[rest + 1]
+if #ARGV == 0 then return 0 end${TAILS}${LIMITS}${SEARCH}
+local channel = ARGV[rest]
 local line = redis.call('HGET', index, channel)
 local tail = line and tailOf(line)
 key, headers = lists .. channel, {}
 if not tail or redis.call('LLEN', key) ~= tail.length then return 0 end
 local length, size, isDeleted, numbers, count = tail.length, tail.size, {}, {}, 0
-for at = rest + 2, #ARGV, 2 do
+for at = rest + 1, #ARGV, 2 do
   local itsEpoch, number = tonumber(ARGV[at]), tonumber(ARGV[at + 1])
   local found = search(0, length, function(header) return header.number >= number end)
   local header = found < length and not isDeleted[found] and headerAt(found)

@@ -9,9 +9,9 @@ import { itemsOf, numbersOf, textOf } from '../../upstream/replies.ts'
 import type { Script } from '../../upstream/script.ts'
 import { UNAVAILABLE, type ChannelPage, type HistoryStore } from '../store.ts'
 import { DELETE, SCAN } from './erase-scripts.ts'
-import { isWorking, readMembers, type Member } from './members.ts'
+import type { Member } from './members.ts'
 import type { Policy } from './policy.ts'
-import { leasedIds, type RollCall } from './roll-call.ts'
+import type { RollCall } from './roll-call.ts'
 import { READ, TRIM } from './scripts.ts'
 
 /** Bounds the time for which one call of the script blocks the upstream. */
@@ -23,7 +23,7 @@ const POLL_MS = 5
 
 interface EraserParts {
   readonly clock: Clock
-  readonly control: Pick<Control, 'self' | 'nodes' | 'refusal'>
+  readonly control: Pick<Control, 'refusal'>
   readonly link: Pick<DataLink, 'run'>
   readonly policy: () => Policy
   readonly rollCall: Pick<RollCall, 'applied' | 'heard'>
@@ -51,12 +51,9 @@ export class Eraser {
       const ids = positions
         .slice(at, at + POSITIONS_PER_CALL)
         .flatMap(({ epoch, number }) => [`${epoch}`, `${number}`])
-      const args = [...this.#limits(), leasedIds(this.#parts), channel, ...ids]
+      const args = [...this.#limits(), channel, ...ids]
       const reply = await this.#run(DELETE, args)
-      if (reply === undefined) return UNAVAILABLE
-      if (typeof reply !== 'number') {
-        return `ERR XDEL is not available while a gateway runs an earlier release: upgrade ${namesOf(readMembers(reply))}`
-      }
+      if (typeof reply !== 'number') return UNAVAILABLE
       count += reply
     }
     return this.#confirm(count)
@@ -84,10 +81,7 @@ export class Eraser {
 
   /** Waits until the messages that were published before the call are in the upstream. @returns False if the time ran out. */
   async #untilRecorded(): Promise<boolean> {
-    const { clock, rollCall, store } = this.#parts
-    const working = store.shared?.recorders.filter(isWorking) ?? []
-    // Recorders of an earlier release cannot be asked.
-    if (working.length > 0 && !working.some(({ canDelete }) => canDelete)) return true
+    const { clock, rollCall } = this.#parts
     const endMs = clock.monotonicMs() + RECORDED_MS
     const heard = await rollCall.heard(RECORDED_MS)
     if (heard === undefined) return false

@@ -15,8 +15,8 @@ export const GROUP_BYTES = `math.max(${MIN_GROUP_BYTES}, math.min(${MAX_GROUP_BY
  * | `<rule>`          | the base of the rule's missing buckets                                                       |
  * | `<rule> <bucket>` | `<base>,<unread channels>,<read channels>`; each channel is ` <digest>=<floor>`, oldest first |
  *
- * Earlier releases know only the state's `floor:<rule>`, so that still covers every removed channel. They evict without updating the
- * buckets, which therefore count only while the field `floored` has the current epoch and number of evictions.
+ * The state's `floor:<rule>` covers every removed channel, and is the first base of the rule. Data stored by earlier releases may have
+ * evictions that the buckets lack, so they count only while the field `floored` has the current epoch and number of evictions.
  */
 export const FLOORS = `
 local floors, groupBytes = state .. ':floors'

@@ -17,16 +17,10 @@ export interface Member {
   readonly state?: RecorderState | undefined
   /** The age of the oldest message that it has heard and does not know to be written. */
   readonly lagMs: number
-  /** Why it cannot join or write, and for how long the upstream has rejected its writes. Earlier releases lack these fields. */
+  /** Why it cannot join or write, and for how long the upstream has rejected its writes. */
   readonly problem?: string | undefined
   readonly rejectedMs?: number | undefined
-  /** Its scripts evict by fair shares. Earlier releases lack this field. */
-  readonly hasShares?: boolean
-  /** Its cache applies XDEL, and it answers a `RollCall`. Earlier releases lack this field. */
-  readonly canDelete?: boolean
-  /** Its scripts remove expired channels, and leave room in the upstream. Earlier releases lack this field. */
-  readonly canFree?: boolean
-  /** The last one that it knows of. Earlier releases lack this field. */
+  /** The last one that it knows of. */
   readonly outage?: Outage | undefined
 }
 
@@ -63,7 +57,9 @@ export function crashedRecorders(members: readonly Member[], connected: number):
 }
 
 export function writeMember(member: Member): string {
-  return Buffer.from(JSON.stringify(member)).toString('latin1')
+  // 0.6.0 reads these flags. Without `canDelete`, its XTRIM would report success while messages survive in this gateway's cache.
+  const record = { ...member, hasShares: true, canDelete: true, canFree: true }
+  return Buffer.from(JSON.stringify(record)).toString('latin1')
 }
 
 /** Reads a script's list of members, and skips unreadable ones. */
@@ -83,8 +79,7 @@ export function readMember(text: string): Member | undefined {
 
 /**
  * Decides whether a gateway records: the two oldest that are not draining do, on different hosts if possible. Gateways that disagree only cause
- * a spare recorder. One that is no longer chosen carries on until two others work. In an upgrade, the oldest that can free a full
- * upstream records too, because the others cannot become ready before that.
+ * a spare recorder. One that is no longer chosen carries on until two others work.
  */
 export function shouldRecord(id: string, members: readonly Member[]): boolean {
   const [first, ...rest] = members.toSorted(
@@ -94,8 +89,7 @@ export function shouldRecord(id: string, members: readonly Member[]): boolean {
       (a.id < b.id ? -1 : 1),
   )
   const second = rest.find(({ host, isDraining }) => !isDraining && host !== first?.host) ?? rest[0]
-  const freeing = [first, second, ...rest].find((member) => member?.canFree)
-  const chosen = [first, second, freeing].filter((member) => member !== undefined)
+  const chosen = [first, second].filter((member) => member !== undefined)
   if (chosen.some((member) => member.id === id)) return true
   const isRecording = members.some((member) => member.id === id && member.state !== undefined)
   return isRecording && !chosen.every(isWorking)

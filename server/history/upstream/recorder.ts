@@ -67,8 +67,6 @@ interface Attempt {
  * Messages on the marks channel: `mark <id> <globs>`, `answer <id> <position or ->`, `epoch <id>`, `sender <digest> <user>`.
  */
 export class Recorder {
-  /** It has left out a notification that a recorder without fair shares would number. */
-  hasSkipped = false
   readonly #parts: RecorderParts
   readonly #link: DataLink
   readonly #reindexer: Reindexer
@@ -273,7 +271,7 @@ export class Recorder {
     const { rules } = this.#parts.policy()
     const rule = channel.startsWith(RESERVED_PREFIX) ? undefined : rules.match(channel)
     if (rule === undefined) return
-    if (isOwnNotification(channel, payload)) return void (this.hasSkipped = true)
+    if (isOwnNotification(channel, payload)) return
     const atMs = this.#parts.clock.monotonicMs()
     let body = ''
     if (payload.length <= rule.bytes) {

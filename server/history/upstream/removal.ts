@@ -2,7 +2,7 @@
 const EVICTED_CHANNELS = 160
 const TRIMMED_MESSAGES = 500
 
-/** The least time between two searches for orphans, which a recorder of an earlier release keeps making. */
+/** The least time between two searches for orphans, so that one that cannot be adopted does not block eviction. */
 const ADOPTION_MS = 10_000
 
 /**
@@ -10,15 +10,15 @@ const ADOPTION_MS = 10_000
  *
  * With `trim`, the last channel loses only as many of its oldest messages as the limit needs.
  *
- * Earlier releases leave *orphans*: channels without messages that are in `:index` but not in `:expiry`. The field `adopting` is the last
+ * Data stored by earlier releases has *orphans*: channels without messages that are in `:index` but not in `:expiry`. The field `adopting` is the last
  * number that a search for them has reached, and `adopted` the time at which the last search ended.
  *
  * Needs `TAILS`, `LIMITS` and `FLOORS`.
  */
 export const REMOVAL = `
 local forgotten, raised = {}, {}
--- Takes a channel out of the accounts, until remove deletes it. isEarly: older ones of its rule may stay.
-local function forget(channel, tail, isEarly)
+-- Takes a channel out of the accounts, until remove deletes it.
+local function forget(channel, tail)
   forgotten[#forgotten + 1] = channel
   if not tail then return end
   untally(channel, tail)
@@ -27,7 +27,6 @@ local function forget(channel, tail, isEarly)
   local floor, name = tail.length > 0 and tail.last or tail.floor, format('floor:%d', tail.rule)
   setFloor(channel, tail.rule, floor)
   raised[name] = math.max(raised[name] or 0, floor)
-  if isEarly then raised.skipped = math.max(raised.skipped or 0, floor) end
 end
 local function remove()
   if #forgotten == 0 then return end
@@ -88,21 +87,21 @@ local function evict()
   local isTaken, oldest, at, isTrimmed = {}, nil, 0, false
   for _ = 1, ${EVICTED_CHANNELS} do
     if memory <= maxMemory then break end
-    local channel, line, isEarly
-    if tallied then channel, line, isEarly = nextToEvict() end
+    local channel, line
+    if tallied then channel, line = nextToEvict() end
     if not line then
       -- If the accounts disagree with the index, the next call tallies again.
       tallied, oldest, at = false, oldest or call('ZRANGE', order, 0, ${EVICTED_CHANNELS - 1}), at + 1
       if #oldest == 0 then memory = 0 end
       if not oldest[at] then break end
-      channel, line, isEarly = oldest[at], call('HGET', index, oldest[at]), false
+      channel, line = oldest[at], call('HGET', index, oldest[at])
     end
     if not isTaken[channel] then
       local tail = line and tailOf(line)
       isTrimmed = tail and trim(channel, tail)
       if isTrimmed then break end
       if tail and not evictedRule then sampleEviction(channel, tail) end
-      forget(channel, tail, isEarly)
+      forget(channel, tail)
     end
     isTaken[channel] = true
   end

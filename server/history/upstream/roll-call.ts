@@ -26,7 +26,7 @@ interface Round {
 }
 
 /** The ids of the other gateways that are not fenced, as a script argument. */
-export function leasedIds({ clock, control }: Pick<RollCallParts, 'clock' | 'control'>): string {
+function leasedIds({ clock, control }: Pick<RollCallParts, 'clock' | 'control'>): string {
   const nowMs = clock.monotonicMs()
   return control.nodes.flatMap(({ id, leaseEndsMs }) => (leaseEndsMs > nowMs ? id : [])).join(' ')
 }

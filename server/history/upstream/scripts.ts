@@ -15,8 +15,6 @@ const EXPIRED_MESSAGES = 500
 const READ_MESSAGES = 1_000
 const READ_BYTES = 262_144
 
-const MIXED_WAIT_MS = 60_000
-
 /**
  * The keys, after the name of the state:
  *
@@ -30,7 +28,7 @@ const MIXED_WAIT_MS = 60_000
  * | `:l:<name>`  | list       | messages: `<epoch> <number> <time> <length of the sender> <sender><payload>`                      |
  *
  * `broken` ends an epoch: every script then reports the epoch 0, until a recorder begins the next one. {@link SHARES} adds two keys, and the
- * fields tallied, stamp, mixed and skipped. {@link AGREEMENT} adds votes to `:members`, and the fields agreed and replaced. {@link FLOORS} adds
+ * fields tallied and stamp. {@link AGREEMENT} adds votes to `:members`, and the fields agreed and replaced. {@link FLOORS} adds
  * a key, and the fields floored and group. {@link REMOVAL} adds the fields adopting and adopted.
  *
  * Code that runs for each message uses locals, and converts with `+ 0`, because `tonumber` parses its argument twice.
@@ -40,7 +38,7 @@ local ARGV, call, find, format, match = ARGV, redis.call, string.find, string.fo
 local state = KEYS[1]
 local index, order, expiry = state .. ':index', state .. ':order', state .. ':expiry'
 local lists, companions = state .. ':l:', state .. ':c:'
-local stored = redis.call('HMGET', state, 'format', 'epoch', 'head', 'memory', 'broken', 'globs', 'tallied', 'stamp', 'mixed')
+local stored = redis.call('HMGET', state, 'format', 'epoch', 'head', 'memory', 'broken', 'globs', 'tallied', 'stamp')
 if stored[1] and stored[1] ~= '${FORMAT}' then
   return redis.error_reply('ERR the history has format ' .. stored[1] .. ', and this gateway supports only format ${FORMAT}: upgrade it')
 end
@@ -259,14 +257,12 @@ for at, channel in ipairs(due) do
       budget, endsAt = budget - 1, nil
     end
     tally(channel, tail, tail.size - size)
-    -- See CHECK_IN: channels must leave in order while the fleet is mixed.
-    if not endsAt and stored[9] == '1' then endsAt = now + ${MIXED_WAIT_MS} end
   end
   if endsAt then
     push(changes, channel, lineOf(tail))
     push(later, format('%d', endsAt), channel)
   else
-    forget(channel, tail, true)
+    forget(channel, tail)
   end
 end
 if #changes > 0 then call('HSET', index, unpack(changes)) end
@@ -412,9 +408,6 @@ return length
 /**
  * Renews a gateway's membership, and replaces the rules in effect once all members have the same other ones. See {@link AGREEMENT}.
  *
- * The fleet is `mixed` while a member lacks fair shares. Its scripts set a rule's floor to the last number of the channel that they evict,
- * which would lower the floor if a newer channel (`skipped`) was evicted before. A new epoch then keeps the loss from being silent.
- *
  * ARGV: 1 id, 2 lease in ms, 3 record, 4 rules, 5 digest of the globs, 6 ms since the gateway started; then from its last check-in: 7 the rules
  * in effect, 8 the digest of their globs, 9 their rank or nothing, and the dissent.
  *
@@ -423,15 +416,7 @@ return length
  */
 export const CHECK_IN = scriptOf(`${ALWAYS}${PERMISSIONS}${AGREEMENT}
 if not stored[1] then redis.call('HSET', state, 'format', '${FORMAT}') end
-local more = redis.call('HMGET', state, 'evictions', 'beat', 'skipped')
-if isMixed ~= (stored[9] == '1') then redis.call('HSET', state, 'mixed', isMixed and 1 or 0) end
-if isMixed and more[3] then
-  if (tonumber(redis.call('ZRANGE', order, 0, 0, 'WITHSCORES')[2]) or head) < tonumber(more[3]) then
-    live = 0
-    redis.call('HSET', state, 'broken', 1)
-  end
-  redis.call('HDEL', state, 'skipped')
-end
+local more = redis.call('HMGET', state, 'evictions', 'beat')
 return {live, head, rules, memory, redis.call('HLEN', index), tonumber(more[1]) or 0, now - (tonumber(more[2]) or 0), records, rank, dissent,
   ARGV[9] == '' and ${CONNECTED} or nil}
 `)

@@ -6,7 +6,7 @@ const CANDIDATES = 32
 
 /**
  * The Lua counterpart of `Shares`. An *account* is a rule, or a prefix within it: `<rule> <length of the prefix> <prefix>`. Its data is
- * derived from `:index` and `:order`, and earlier releases ignore it:
+ * derived from `:index` and `:order`:
  *
  * | key       | type       | content                                                                      |
  * | --------- | ---------- | ---------------------------------------------------------------------------- |
@@ -14,15 +14,15 @@ const CANDIDATES = 32
  * | `:ranks`  | sorted set | `<account><last number, 16 digits><channel>`, in lexical order               |
  *
  * The accounts hold exactly the channels whose last number is at most `tallied`, a field of the state. `stamp` is the head, memory and globs
- * for which that is true, so a change by an earlier release or a failed script starts the tally over. There are no accounts while the
- * history is far below its limit, which spares most deployments their cost, or while the fleet is `mixed` (see CHECK_IN).
+ * for which that is true, so a failed script, or stored data with outdated accounts, starts the tally over. There are no accounts while the
+ * history is far below its limit, which spares most deployments their cost.
  *
  * Needs `tailOf`, `limit`, `push`, `ruleCount` and `maxMemory`.
  */
 export const SHARES = `
 local shares, ranks = state .. ':shares', state .. ':ranks'
 local function stampOf() return string.format('%d %d ', head, math.max(memory, 0)) .. (stored[6] or '') end
-local isTallying = stored[9] ~= '1' and live == tonumber(ARGV[1])
+local isTallying = live == tonumber(ARGV[1])
 local tallied = isTallying and stored[7] and stored[8] == stampOf() and tonumber(stored[7])
 -- Both keys have an entry with an empty name, which shows that the upstream has not evicted them.
 if tallied and not (redis.call('HGET', shares, '') and redis.call('ZRANGE', ranks, 0, 0)[1] == '') then tallied = false end
@@ -102,7 +102,7 @@ local function catchUp()
   return #channels == ${TALLIED_CHANNELS} and tallied > from
 end
 
--- The next channel to evict, its line of the index, and whether older ones of its rule stay. Each rank is returned once per call.
+-- The next channel to evict, and its line of the index. Each rank is returned once per call.
 local candidates = {}
 local function nextToEvict()
   local rule = rules[0]
@@ -121,7 +121,7 @@ local function nextToEvict()
     queue.lines = redis.call('HMGET', index, unpack(found))
   end
   queue.at = queue.at + 1
-  return queue.channels[queue.at], queue.lines[queue.at], isDominated
+  return queue.channels[queue.at], queue.lines[queue.at]
 end
 
 local function saveShares()

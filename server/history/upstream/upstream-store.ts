@@ -102,7 +102,6 @@ export class UpstreamHistoryStore implements HistoryStore {
   #hasJoined = false
   /** Until this monotonic time, the chosen recorders may be gateways that crashed before this one started. */
   #spareUntilMs = -Infinity
-  #wasMixed = false
   #isWritable = true
   /** Barriers in flight since the end of a fence. */
   #catchUps = 0
@@ -366,14 +365,7 @@ export class UpstreamHistoryStore implements HistoryStore {
     const record = { id, name, host: hostname(), startedAtMs, isDraining, state, lagMs, outage }
     const { text, globs } = this.#ownPolicy
     const uptimeMs = Math.ceil(this.#parts.clock.monotonicMs() - this.#startedMs)
-    const member = writeMember({
-      ...record,
-      problem,
-      rejectedMs,
-      hasShares: true,
-      canDelete: true,
-      canFree: true,
-    })
+    const member = writeMember({ ...record, problem, rejectedMs })
     const own = [id, `${LEASE_MS}`, member, text, globs]
     return [...own, `${uptimeMs}`, this.#policy.text, this.#policy.globs, ...this.#lastSeen]
   }
@@ -404,7 +396,6 @@ export class UpstreamHistoryStore implements HistoryStore {
       hasOtherRules: this.#policy.text !== this.#ownPolicy.text,
     }
     this.#pause.answered(this.#isRecorded())
-    this.#checkNumbering(members.some(({ hasShares }) => !hasShares))
     const connected = items[10]
     if (typeof connected === 'number' && crashedRecorders(members, connected) > 0) {
       this.#spareUntilMs = nowMs + LEASE_MS + CHECK_IN_MS
@@ -427,14 +418,6 @@ export class UpstreamHistoryStore implements HistoryStore {
   /** A starting gateway records although it is not chosen, unless it can rely on another to record what it acknowledges. */
   #isSpare(members: readonly Member[], nowMs: number): boolean {
     return nowMs < this.#spareUntilMs || !(this.#hasJoined || members.some(isWorking))
-  }
-
-  /** Recorders that number different messages would lose some silently, so the epoch ends while an older release may have recorded. */
-  #checkNumbering(isMixed: boolean): void {
-    const recorder = this.#recorder
-    if (recorder?.hasSkipped && (isMixed || this.#wasMixed)) this.#link?.missed()
-    if (recorder) recorder.hasSkipped = false
-    this.#wasMixed = isMixed
   }
 
   /** Switches to the policy that the upstream has. @returns False if it cannot be read. */

@@ -24,8 +24,6 @@ const ABANDONED_MS = 300_000
  * | `:deadlines`  | sorted set | members whose state has a TTL, named as in a holder's set, by its end    |
  * | `:expiring`   | hash       | member: the state that its deadline belongs to, as a profile             |
  *
- * Older gateways replace states and remove members without updating the last two keys, so a deadline counts only while its state is stored.
- *
  * The origin is the newest holder. A gateway creates a holder before it reads from a node, so no earlier master has the origin that it reads.
  *
  * A profile is `<length of the info> <length of the state> <info><state>`, with `-` as the length of a missing value. The scripts write above
@@ -82,8 +80,7 @@ if hasFeed then need('publish', '${EVENT_FEED}', '') end
 
 /**
  * Changes to rooms. Each room's changes go out as one message on its companion channel: `<count> `, then for each user
- * `<length of the user> <length of the profile> <user><profile>`, with an empty profile for a leave, then `0 <origin>`. Older gateways
- * send no origin, and stop reading at the 0.
+ * `<length of the user> <length of the profile> <user><profile>`, with an empty profile for a leave, then `0 <origin>`.
  *
  * It follows {@link PERMISSIONS}.
  */
@@ -129,9 +126,6 @@ local function stateOf(profile) return combine('- - ', profile) end
 local function dropDeadline(item)
   if redis.call('ZREM', deadlines, item) == 1 then redis.call('HDEL', expiring, item) end
 end
-local function isExpiring(item, profile)
-  return redis.call('HGET', expiring, item) == stateOf(profile)
-end
 local function leave(holder, room, user)
   local held, profile = read(room, user)
   if not held then return end
@@ -171,11 +165,12 @@ local holder, result = ARGV[1], 1
 local function hasState(item, profile)
   if stateOf(profile) == '- - ' then return false end
   local deadline = tonumber(redis.call('ZSCORE', deadlines, item))
-  return not (deadline and deadline <= now and isExpiring(item, profile))
+  return not (deadline and deadline <= now)
 end
 local function setDeadline(item, ttl, given)
   if ttl == '0' then return dropDeadline(item) end
   redis.call('ZADD', deadlines, now + ttl, item)
+  -- 0.6.0 reads this, and ignores a deadline without it.
   redis.call('HSET', expiring, item, given)
 end
 for at = 3, #ARGV, 4 do
@@ -239,7 +234,7 @@ local function checkedMembers(items)
 end
 local function expire(room, user)
   local item, held, stored = itemOf(room, user), read(room, user)
-  if stored and isExpiring(item, stored) then
+  if stored then
     local profile = combine(stored, '- - ')
     redis.call('HSET', rooms .. room, user, held .. ' ' .. profile)
     report(room, user, profile)

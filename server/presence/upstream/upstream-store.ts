@@ -39,7 +39,7 @@ const MAX_READS_IN_FLIGHT = 8
  * stale replica brings them back.
  */
 const MAX_RETIRED = 64
-/** Doubtful rooms are read again at most this often: every change of an older gateway makes its room doubtful. */
+/** Doubtful rooms are read again at most this often: a deposed master can send many changes. */
 const RECHECK_MS = 500
 /** At shutdown, the longest wait for the last changes. */
 const STOP_MS = 500

@@ -1,6 +1,6 @@
 import type { Rejection } from '../../control/codec.ts'
 import type { Control } from '../../control/control.ts'
-import { COMPARED_DIGESTS, differsIn } from '../../control/membership/mismatches.ts'
+import { COMPARED_DIGESTS } from '../../control/membership/mismatches.ts'
 import type { Measured, Measurement } from './measurement.ts'
 import { countsText, decimalSeconds, samplesBy, sumAndCount, wholeMicroseconds } from './values.ts'
 
@@ -96,7 +96,7 @@ export const CONTROL = [
       if (server.control.figures === undefined) return undefined
       const { self } = server.control
       return livePeers(server).filter(({ digests }) =>
-        COMPARED_DIGESTS.some((what) => differsIn(what, self.digests, digests)),
+        COMPARED_DIGESTS.some((what) => self.digests[what] !== digests[what]),
       ).length
     },
   },

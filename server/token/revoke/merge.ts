@@ -1,5 +1,5 @@
 // Repeated sign-outs and removals of a user, and rechecks of a channel, are merged into a summary: an ordinary record with the latest of
-// their cutoffs, which every release can store and enforce. It has a new id, so undoing one call never lifts another.
+// their cutoffs. It has a new id, so undoing one call never lifts another.
 //
 // No deletions are logged or shared. Each server drops a record only while it holds a summary that absorbs it, so the order in which
 // records arrive, and the loss of any of them, cannot make a revoked token valid.

@@ -444,7 +444,7 @@ export function optionsOf(record: Revocation): string {
   return [...optionWords(record), ...purpose].join(' ')
 }
 
-/** The same, word by word, and only those that every release accepts. */
+/** The same, word by word, and without PURPOSE. */
 export function optionWords(record: RevocationOrder & Pick<Revocation, 'atMs'>): string[] {
   const { issuer, scope, only, beforeMs, hard, expiresAtMs } = record
   const words: string[] = []

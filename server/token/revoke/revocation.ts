@@ -70,8 +70,8 @@ export interface Revocation extends RevocationOrder {
 }
 
 /**
- * The stored form of PURPOSE. Gateways up to 0.4.0 fence themselves at a record with an unknown field, so the code is stored in
- * `issuedByMs`, which no release reads in a record with a cutoff.
+ * The stored form of PURPOSE. Stored records have the code in `issuedByMs`, which has no other use in a record with a cutoff. A field of
+ * its own would fence a gateway of the previous release.
  */
 export const PURPOSE_CODES = { recheck: 1 } as const
 

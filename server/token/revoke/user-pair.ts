@@ -1,6 +1,6 @@
 // `SUB jwt:42` has two readings: the user that Respcast shows under that name, and a subject that is literally `jwt:42`. The server
-// cannot know which subjects exist, so it revokes both. Each reading is an ordinary record, which every release can store and
-// enforce. The two are listed and lifted as one.
+// cannot know which subjects exist, so it revokes both. Each reading is an ordinary record.
+// The two are listed and lifted as one.
 
 import { unescapeName } from '../../client/describe.ts'
 import { subjectOf } from '../../../shared/protocol/subject.ts'

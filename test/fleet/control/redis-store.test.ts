@@ -45,7 +45,7 @@ function recordOf(id: string, number = 3_000): NodeRecord {
   return {
     ...{ id, number, name: id, version: '1', startedAtMs: 5, clients: 1, sessions: 2 },
     ...{ addresses: { resp: 'a:1', http: 'a:2', admin: '' }, subscriptions: 3, applied: '1-0' },
-    ...{ isDraining: true, digests: { issuers: 'i', acl: 'a' }, parts: ['u', 'r'] },
+    ...{ isDraining: true, digests: { issuers: 'i', acl: 'a', keys: 'k', users: 'u' } },
     ...{ clockSkewMs: -7, differingUsers: { names: ['ops'], count: 1 } },
   }
 }
@@ -412,7 +412,7 @@ describe('the keys at an upstream', () => {
     const { timeMs } = await beat(store, 'a')
     await node.ask('HSET', `${TAG}:nodes`, 'b', `2 ${timeMs + 60_000} {"name":7,`)
     const { nodes } = await beat(store, 'a')
-    expect(nodes[1]?.record).toMatchObject({ id: 'b', number: 2, name: 'b', parts: [] })
+    expect(nodes[1]?.record).toMatchObject({ id: 'b', number: 2, name: 'b', version: '' })
   })
 
   test('the state is right that is read while commits go on', async () => {

@@ -78,23 +78,6 @@ describe("a canary's rules stay out of effect", () => {
     await checkIn(b)
     expect(await hasStableRules()).toBe(true)
   })
-
-  test('if the absent gateway is of an earlier release, which leaves no vote', async () => {
-    const { upstream, a, b, hasStableRules, checkIn } = await withCanary()
-    await upstream.ask('HSET', MEMBERS, 'old', `${Date.now() - 1_000} 00 {"id":"old","name":"old"}`)
-    await a.stop()
-    await checkIn(b)
-    expect(await hasStableRules()).toBe(true)
-    expect(textOf(await upstream.ask('HGET', STATE, 'mixed'))).toBe('1')
-  })
-
-  test('if it is of an earlier release, which sees only unexpired entries', async () => {
-    const { age, entries, disconnect } = await withCanary()
-    await disconnect()
-    await age(4_000)
-    const unexpired = (await entries()).filter((line) => Number.parseInt(line) > Date.now())
-    expect(unexpired.join()).toContain('"name":"a"')
-  })
 })
 
 describe('new rules take effect', () => {

@@ -78,16 +78,12 @@ test('a recorder that missed the write of a message does not bring it back', asy
   await eventually(replay).toEqual(['bad', 'good', 'next'])
 })
 
-test('XDEL deletes nothing while a gateway of an earlier release is a member', async () => {
+test('XDEL ignores the records that a stopped gateway of an earlier release left', async () => {
   const { upstream, a, bad, replay } = await cached()
-  const record = '{"id":"1","name":"old","isDraining":true,"hasShares":true}'
-  await upstream.ask('HSET', `${STATE}:members`, '1', `${Date.now() + 600_000} 00 ${record}`)
-  expect(await a.ask(`XDEL room:1 ${bad}`)).toMatch(/^-ERR .*earlier release: upgrade old$/)
-  expect(await replay()).toEqual(['bad', 'good'])
-  expect(await a.ask('XTRIM room:2 MAXLEN 0')).toBe(0)
-  // It crashed, and only its vote remains.
-  await upstream.ask('HSET', `${STATE}:members`, '1', `${Date.now() + 600_000} 00 1 ${record}`)
+  const record = '{"id":"1","name":"old","isDraining":true}'
+  await upstream.ask('HSET', `${STATE}:members`, '1', `${Date.now() - 1_000} 00 ${record}`)
   expect(await a.ask(`XDEL room:1 ${bad}`)).toBe(1)
+  expect(await replay()).toEqual(['good'])
 })
 
 test('XDEL works without LSET and LREM, and above maxmemory', async () => {

@@ -52,14 +52,7 @@ async function fleetOf(maxMemory: number, ...options: string[]) {
     const { stored, expected } = await accounts()
     expect(stored).toEqual(expected)
   }
-  /** Adds or removes the record of a gateway whose release has no fair shares. */
-  const setMixed = async (isMixed: boolean): Promise<void> => {
-    const record = `${Date.now() + 600_000} 00 {"id":"old","name":"old","isDraining":true}`
-    const key = `${STATE}:members`
-    await upstream.ask(...(isMixed ? ['HSET', key, 'old', record] : ['HDEL', key, 'old']))
-    await eventually(() => field('mixed')).toBe(isMixed ? '1' : '0')
-  }
-  return { gateway, upstream, field, publish, expectExact, setMixed }
+  return { gateway, upstream, field, publish, expectExact }
 }
 
 const names = (prefix: string, count: number): string[] =>
@@ -91,11 +84,14 @@ test('the accounts follow writes, evictions, XDEL, XTRIM and expiry', async () =
 })
 
 test('channels that were stored without accounts get their share', async () => {
-  const { gateway, upstream, field, publish, expectExact, setMixed } = await fleetOf(2_000_000)
-  await setMixed(true)
+  const { gateway, upstream, field, publish, expectExact } = await fleetOf(2_000_000)
   await publish([...names('room:', 1_200), ...names('user:eve:', 1_200)])
-  expect(await upstream.ask('EXISTS', `${STATE}:shares`, `${STATE}:ranks`)).toBe(0)
-  await setMixed(false)
+  await gateway.stop()
+  await upstream.ask('DEL', `${STATE}:shares`, `${STATE}:ranks`)
+  await upstream.ask('HDEL', STATE, 'tallied', 'stamp')
+  // Data stored by an earlier release can have this field.
+  await upstream.ask('HSET', STATE, 'mixed', '1')
+  await gateway.start()
   await eventually(() => field('tallied')).toBe('2400')
   await publish(names('user:eve:more', 2_000))
   await expectExact()
@@ -114,18 +110,6 @@ test.each([
   for (const prefix of ['room:a', 'room:b']) await publish(names(prefix, 1))
   expect(Number(await field('memory'))).toBeLessThanOrEqual(60_000)
   await expectExact()
-})
-
-test.each([
-  ['keeps the epoch after evictions in order', 'user:', false],
-  ['begins a new epoch after a prefix was evicted ahead of older channels', 'user:eve:', true],
-])('a gateway of an earlier release %s', async (_name, flood, isNew) => {
-  const { field, publish, setMixed } = await fleetOf(60_000)
-  await publish(['user:ann', ...names(flood, 200)])
-  const epoch = await field('epoch')
-  await setMixed(true)
-  await eventually(() => field('broken')).toBe('0')
-  expect((await field('epoch')) !== epoch).toBe(isNew)
 })
 
 test('a recorder warns how long an evicted channel lasted', async () => {

@@ -2,7 +2,6 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { BATCH_CHANGES } from '../../../server/presence/upstream/scripts.ts'
 import { LineConnection } from '../../support/wire/line-connection.ts'
 import { eventually, RealFleet, tokenOf } from '../../support/upstream/real-fleet.ts'
-import { textOf } from '../../support/topologies/ask-node.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'
 import { gatewayRules } from '../../support/upstream/upstream-user.ts'
 
@@ -76,22 +75,14 @@ describe('a state with a TTL', () => {
     expect(await ttlKeys()).toBe(0)
   })
 
-  test.each([
-    ['replaced it', (line: string) => line.replace('6 typing', '4 away')],
-    ['removed its member', () => null],
-  ])('changes nothing if a gateway without TTLs has %s', async (_name, edit) => {
+  test('does not bring back a member that is gone', async () => {
     const { fleet, ann, age, ttlKeys } = await room()
     const field = [`${KEY}:r:room:1`, 'jwt:ann']
-    const stored = async () => {
-      const line = await fleet.upstream.ask('HGET', ...field)
-      return line === null ? null : textOf(line)
-    }
     await ann.ask('PRESENCE', 'SET', 'room:1', 'typing', 'PX', DAY)
-    const line = edit((await stored()) ?? '')
-    await fleet.upstream.ask(...(line === null ? ['HDEL', ...field] : ['HSET', ...field, line]))
+    await fleet.upstream.ask('HDEL', ...field)
     await age('room:1')
     await eventually(ttlKeys).toBe(0)
-    expect(await stored()).toBe(line)
+    expect(await fleet.upstream.ask('HGET', ...field)).toBeNull()
   })
 
   test('expires although more than a batch is due', async () => {

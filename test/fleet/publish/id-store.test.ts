@@ -1,5 +1,4 @@
 /** The script that keeps the ids of XPUBLISH, on a real server and with a simulated clock. */
-import { readFileSync } from 'node:fs'
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { digestOf, KEY_REUSED, type IdLimits, type Once } from '../../../server/broker/once/once.ts'
 import { OnceBatch } from '../../../server/broker/redis/once-batch.ts'
@@ -17,22 +16,16 @@ const WINDOW_MS = 300_000
 let node: Node
 let client: RawClient
 let sha: string
-let releasedSha: string
 let nowMs: number
 
 beforeAll(async () => {
   node = await Node.start()
   client = await connectRaw(node.port)
-  const load = async (script: string) => {
-    const time = "{string.match(table.remove(ARGV), '(%d+) (%d+)')}"
-    const text = script
-      .replace('\n', `\nlocal clock = ${time}\n`)
-      .replace("redis.call('TIME')", 'clock')
-    return textOf(await node.ask('SCRIPT', 'LOAD', text))
-  }
-  sha = await load(PUBLISH_ONCE.text)
-  // Versions 0.2.0 and 0.3.0 have the same script without `keptMs`.
-  releasedSha = await load(readFileSync(new URL('once-0.4.0.lua', import.meta.url), 'utf8'))
+  const time = "{string.match(table.remove(ARGV), '(%d+) (%d+)')}"
+  const text = PUBLISH_ONCE.text
+    .replace('\n', `\nlocal clock = ${time}\n`)
+    .replace("redis.call('TIME')", 'clock')
+  sha = textOf(await node.ask('SCRIPT', 'LOAD', text))
 })
 
 afterAll(async () => {
@@ -45,9 +38,9 @@ beforeEach(async () => {
   await ask(client, 'DEL', KEY)
 })
 
-async function evaluate(script: string, args: readonly string[]) {
+async function evaluate(args: readonly string[]) {
   const time = `${Math.floor(nowMs / 1000)} ${(nowMs % 1000) * 1000}`
-  const reply = await ask(client, 'EVALSHA', script, '1', KEY, ...args, time)
+  const reply = await ask(client, 'EVALSHA', sha, '1', KEY, ...args, time)
   if (!Array.isArray(reply)) throw new Error(JSON.stringify(reply))
   return reply as number[]
 }
@@ -88,23 +81,12 @@ async function publishAll(
       results.push({ outcome, answer, evicted: once.evicted })
     })
   }
-  batch.settle(await evaluate(sha, batch.args), (line) => expect.fail(line))
+  batch.settle(await evaluate(batch.args), (line) => expect.fail(line))
   return results
 }
 
 async function publish(limits: IdLimits, user: string, id: string, payload = '') {
   return (await publishAll(limits, user, [{ id, payload }]))[0]!
-}
-
-/** The same at a released gateway. */
-async function publishReleased(limits: IdLimits, user: string, sent: Required<Sent>) {
-  const { windowMs, maxIds, maxIdsPerUser, keptMs = 0 } = limits
-  const [code = 0, answer = KEY_REUSED, evicted = 0] = await evaluate(releasedSha, [
-    ...[digestOf([user]), fieldOf(user, sent.id), digestOf([sent.payload]), `${sent.index}`],
-    ...['publish', 'chat', sent.payload, '', ''],
-    ...[windowMs, maxIds, maxIdsPerUser, sent.receivers, keptMs].map(String),
-  ])
-  return { outcome: ['unknown', 'first', 'repeat', 'reused'][code], answer, evicted }
 }
 
 let serial = 0
@@ -188,61 +170,55 @@ test.each(STORES)(
   },
 )
 
-test.each(STORES)(
-  'batches share $maxIds ids of $users users, $maxIdsPerUser each, with the released script',
-  async (row) => {
-    const dice = new Dice(row.maxIds + row.maxIdsPerUser)
-    const model = new Map<
-      string,
-      { user: string; payload: string; endsMs: number; counts: number[] }
-    >()
-    const draw = () => ({
-      id: `${dice.below(20)}`,
-      payload: dice.oneIn(5) ? 'b' : 'a',
-      index: dice.pick([0, 0, 1, 11]),
-      receivers: dice.below(100),
-    })
-    for (let step = 0; step < 150; step++) {
-      nowMs += 1_000 * (dice.oneIn(60) ? 300 : dice.below(15))
-      for (const [field, { endsMs }] of model) if (endsMs <= nowMs) model.delete(field)
-      if (dice.oneIn(20)) await sweep(row.maxIds)
-      const limits = { ...row, windowMs: dice.oneIn(10) ? WINDOW_MS / 10 : WINDOW_MS }
-      const user = `${dice.oneIn(3) ? 0 : dice.below(row.users)}`
-      const isReleased = dice.oneIn(2)
-      const messages = dice.several(1, isReleased ? 1 : 12, draw)
-      const expected = messages.map(({ id, payload, index, receivers }) => {
-        const used = model.get(fieldOf(user, id)) ?? {
-          user,
-          payload,
-          endsMs: nowMs + limits.windowMs,
-          counts: [],
-        }
-        model.set(fieldOf(user, id), used)
-        if (used.payload !== payload) return { outcome: 'reused' }
-        const outcome = index in used.counts ? 'repeat' : 'first'
-        return { outcome, answer: (used.counts[index] ??= receivers) }
-      })
-      const results = isReleased
-        ? [await publishReleased(limits, user, messages[0]!)]
-        : await publishAll(limits, user, messages)
-      expect(results, `step ${step}`).toMatchObject(expected)
-      const { fields, total, largest, live } = await inspect()
-      const lost = [...model].filter(([field]) => !live.has(field))
-      expect(lost).toHaveLength(results.reduce((sum, { evicted }) => sum + evicted, 0))
-      if (!row.evicts) expect(lost).toEqual([])
-      for (const [field, { user: owner }] of lost) {
-        expect([...model].find(([, used]) => used.user === owner)?.[0], 'the oldest').toBe(field)
-        model.delete(field)
+test.each(STORES)('batches share $maxIds ids of $users users, $maxIdsPerUser each', async (row) => {
+  const dice = new Dice(row.maxIds + row.maxIdsPerUser)
+  const model = new Map<
+    string,
+    { user: string; payload: string; endsMs: number; counts: number[] }
+  >()
+  const draw = () => ({
+    id: `${dice.below(20)}`,
+    payload: dice.oneIn(5) ? 'b' : 'a',
+    index: dice.pick([0, 0, 1, 11]),
+    receivers: dice.below(100),
+  })
+  for (let step = 0; step < 150; step++) {
+    nowMs += 1_000 * (dice.oneIn(60) ? 300 : dice.below(15))
+    for (const [field, { endsMs }] of model) if (endsMs <= nowMs) model.delete(field)
+    if (dice.oneIn(20)) await sweep(row.maxIds)
+    const limits = { ...row, windowMs: dice.oneIn(10) ? WINDOW_MS / 10 : WINDOW_MS }
+    const user = `${dice.oneIn(3) ? 0 : dice.below(row.users)}`
+    const messages = dice.several(1, dice.oneIn(2) ? 1 : 12, draw)
+    const expected = messages.map(({ id, payload, index, receivers }) => {
+      const used = model.get(fieldOf(user, id)) ?? {
+        user,
+        payload,
+        endsMs: nowMs + limits.windowMs,
+        counts: [],
       }
-      expect(total).toBeLessThanOrEqual(row.maxIds)
-      expect(largest).toBeLessThanOrEqual(row.maxIdsPerUser)
-      expect(fields).toBeLessThanOrEqual(6 * row.maxIds + 5)
+      model.set(fieldOf(user, id), used)
+      if (used.payload !== payload) return { outcome: 'reused' }
+      const outcome = index in used.counts ? 'repeat' : 'first'
+      return { outcome, answer: (used.counts[index] ??= receivers) }
+    })
+    const results = await publishAll(limits, user, messages)
+    expect(results, `step ${step}`).toMatchObject(expected)
+    const { fields, total, largest, live } = await inspect()
+    const lost = [...model].filter(([field]) => !live.has(field))
+    expect(lost).toHaveLength(results.reduce((sum, { evicted }) => sum + evicted, 0))
+    if (!row.evicts) expect(lost).toEqual([])
+    for (const [field, { user: owner }] of lost) {
+      expect([...model].find(([, used]) => used.user === owner)?.[0], 'the oldest').toBe(field)
+      model.delete(field)
     }
-    nowMs += 2 * WINDOW_MS
-    await sweep(row.maxIds)
-    expect(await node.ask('EXISTS', KEY)).toBe(0)
-  },
-)
+    expect(total).toBeLessThanOrEqual(row.maxIds)
+    expect(largest).toBeLessThanOrEqual(row.maxIdsPerUser)
+    expect(fields).toBeLessThanOrEqual(6 * row.maxIds + 5)
+  }
+  nowMs += 2 * WINDOW_MS
+  await sweep(row.maxIds)
+  expect(await node.ask('EXISTS', KEY)).toBe(0)
+})
 
 test.each([
   { before: [60, 1, 2, 37], batch: 128, after: [60, 1, 2, 37] },
@@ -379,7 +355,7 @@ test("keeps a backend's young ids beyond its limit, within the total, and then s
   expect((await inspect()).total).toBe(10)
 })
 
-test('a crowd of guests loses its ids first, also beside a released gateway', async () => {
+test('a crowd of guests loses its ids first', async () => {
   const limits = { windowMs: WINDOW_MS, maxIds: 300, maxIdsPerUser: 250 }
   const outcomeOf = async (user, id = 'k') => (await publish(limits, user, id)).outcome
   const ids = fresh(250)
@@ -390,9 +366,7 @@ test('a crowd of guests loses its ids first, also beside a released gateway', as
   for (let at = 400; at < 800; at++) await outcomeOf(`guest${at}`)
   expect((await inspect()).total).toBe(300)
   for (const { id } of ids) expect(await outcomeOf('backend', id)).toBe('repeat')
-  const sent = { id: 'k', payload: '', index: 0, receivers: 0 }
-  expect((await publishReleased(limits, 'guest799', sent)).outcome).toBe('repeat')
-  expect((await publishReleased(limits, 'guest0', sent)).outcome).toBe('first')
+  expect([await outcomeOf('guest799'), await outcomeOf('guest0')]).toEqual(['repeat', 'first'])
   expect([await outcomeOf('guest0'), (await inspect()).total]).toEqual(['repeat', 300])
 })
 

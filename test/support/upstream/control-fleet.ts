@@ -165,7 +165,12 @@ export class Fleet {
         sessions: 0,
         subscriptions: 0,
         isDraining: false,
-        digests: { issuers: options.issuers ?? '0'.repeat(16), acl: '0'.repeat(16) },
+        digests: {
+          issuers: options.issuers ?? '0'.repeat(16),
+          acl: '0'.repeat(16),
+          keys: '',
+          users: '',
+        },
       }),
       local,
       random: () => 0.5,

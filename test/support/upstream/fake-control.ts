@@ -25,8 +25,7 @@ export function nodeRecord(fields: Partial<NodeRecord> = {}): NodeRecord {
     subscriptions: 5,
     applied: '7-1',
     isDraining: false,
-    digests: { issuers: 'i', acl: 'a' },
-    parts: [],
+    digests: { issuers: 'i', acl: 'a', keys: 'k', users: 'u' },
     ...fields,
   }
 }

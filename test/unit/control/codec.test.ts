@@ -220,9 +220,9 @@ describe('a register of the state', () => {
 describe("a gateway's record", () => {
   const record: NodeRecord = {
     ...{ id: 'n', number: 3, name: 'caf\xe9', version: '1.0.0', startedAtMs: 1, clients: 2 },
-    ...{ sessions: 3, subscriptions: 4, applied: '5-0', isDraining: true, parts: ['u', 'r', 'k'] },
+    ...{ sessions: 3, subscriptions: 4, applied: '5-0', isDraining: true },
     addresses: { resp: 'a:1', http: 'a:2', admin: 'a:3' },
-    digests: { issuers: 'i', acl: 'a' },
+    digests: { issuers: 'i', acl: 'a', keys: 'k', users: 'u' },
   }
 
   test('comes back as it was', () => {
@@ -234,14 +234,14 @@ describe("a gateway's record", () => {
     expect(decodeNode('n', 3, text)).toEqual(record)
   })
 
-  test.each(['', '{', '[]', '{"name":{},"clients":-1,"parts":[1,"U"],"addresses":[],"digests":7}'])(
+  test.each(['', '{', '[]', '{"name":{},"clients":-1,"addresses":[],"digests":7}'])(
     'stands for a gateway whatever it is: %j',
     (text) => {
       expect(decodeNode('n', 3, text)).toEqual({
         ...{ id: 'n', number: 3, name: 'n', version: '', startedAtMs: 0, clients: 0, sessions: 0 },
-        ...{ subscriptions: 0, applied: '', isDraining: false, parts: [] },
+        ...{ subscriptions: 0, applied: '', isDraining: false },
         addresses: { resp: '', http: '', admin: '' },
-        digests: { issuers: '', acl: '' },
+        digests: { issuers: '', acl: '', keys: '', users: '' },
       })
     },
   )

@@ -24,7 +24,7 @@ function recordOf(id: string, number = 3_000): NodeRecord {
   return {
     ...{ id, number, name: id, version: '1', startedAtMs: 0, clients: 0, sessions: 0 },
     ...{ addresses: { resp: '', http: '', admin: '' }, subscriptions: 0, applied: '' },
-    ...{ isDraining: false, digests: { issuers: '', acl: '' }, parts: [] },
+    ...{ isDraining: false, digests: { issuers: '', acl: '', keys: '', users: '' } },
   }
 }
 

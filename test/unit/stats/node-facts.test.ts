@@ -91,7 +91,7 @@ describe('The ACL digest of a gateway', () => {
     nodeDigests(settingsOf({ 'publish-hook': lines.map((line) => line.split(' ')) })).acl
   const [A, B] = ['a* http://127.0.0.1:1/a', 'ab* http://127.0.0.1:1/b']
 
-  test('equals that of earlier releases if it has no hook', () => {
+  test('equals that of the previous release if it has no hook', () => {
     expect(digestOf()).toBe('3a71cdc64a499278')
   })
 

@@ -11,12 +11,11 @@ test.each([
     [/mismatch/, /again/, /mismatch/],
   ],
   ['unless they are brief', ['b', 'b', 'a'], []],
-  ['unless the other release reports no keys', [undefined, undefined, undefined], []],
 ])('key mismatches are logged %s', (_name, heartbeats, expected) => {
   const clock = new FakeClock()
   const { log, lines } = recordedLog()
   const watch = new MismatchWatch(clock, log)
-  const own = { issuers: 'i', acl: 'a', keys: 'a' }
+  const own = { issuers: 'i', acl: 'a', keys: 'a', users: 'u' }
   for (const keys of heartbeats) {
     watch.check(own, [decodeNode('two', 2, JSON.stringify({ digests: { ...own, keys } }))])
     clock.advance(2_000)

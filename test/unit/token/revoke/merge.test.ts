@@ -101,16 +101,13 @@ test("a channel's rechecks absorb no other revocation of that name", async () =>
   expect(server.tokens.revocations.size).toBe(others.length + 2)
 })
 
-test.each([
-  [{ mergesRevocations: true }, 5],
-  [{ mergesChannelRechecks: true }, 2],
-])('beside a gateway that announces %j, five rechecks keep %i records', async (fields, size) => {
+test('a gateway merges by its own directives, whatever its peers have', async () => {
   const { server, control } = coreWithControl({ ...MERGING, ...RECHECKS })
-  control.nodes = [{ ...nodeRecord(fields), leaseEndsMs: Infinity }]
+  control.nodes = [{ ...nodeRecord(), leaseEndsMs: Infinity }]
   control.commit = async () => COMMITTED
   for (let at = 0; at < 5; at++)
     await server.connect().sendAndWait('TOKEN', ...recheck('doc:1').split(' '))
-  expect(server.tokens.revocations.size).toBe(size)
+  expect(server.tokens.revocations.size).toBe(2)
 })
 
 describe.each([
