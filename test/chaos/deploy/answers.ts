@@ -1,3 +1,4 @@
+import { readStream } from '../../../web/ai/stream/index.ts'
 import { publishStream, type StreamTarget } from '../../../web/ai/stream/index.ts'
 import { manualSource, watch } from '../../support/client/streams.ts'
 import type { OnEnd } from '../publish/stage.ts'
@@ -22,8 +23,8 @@ export async function startAnswer(
   const writing = setInterval(() => source.isCancelled || source.write(length++), 15)
   onEnd(() => clearInterval(writing))
   const read = () =>
-    pages.map(async ({ name, library, client }) => {
-      const { chunks, outcome } = await watch(library.readStream(client, handle)).settled
+    pages.map(async ({ name, client }) => {
+      const { chunks, outcome } = await watch(readStream(client, handle)).settled
       return { name: `${channel} at ${name}`, chunks, outcome: (await failure) ?? outcome, length }
     })
   const live = read()

@@ -9,7 +9,7 @@ import { Page, startWorker } from './chat.ts'
 import { checkAnswer, checkChat, epochOf, type Answer, type Violation } from './checker.ts'
 import { PATIENCE_MS, prepareDeployment, type DeploymentOptions } from './deployment.ts'
 import { FAULTS, isClean, type Fault } from './faults.ts'
-import { CURRENT, loadReleased } from './libraries.ts'
+import { LIBRARIES } from './libraries.ts'
 import { Secrets } from './secrets.ts'
 
 /** The size and the faults of a run. */
@@ -24,7 +24,6 @@ export interface DeployOptions extends DeploymentOptions {
   readonly ballastMb?: number
   /** Time between the exit and the next start. */
   readonly downMs?: number
-  readonly hasReleased?: boolean
   readonly onRestart?: (restart: Restart) => void
 }
 
@@ -53,10 +52,6 @@ async function run(options: DeployOptions, onEnd: OnEnd) {
   // The chat has its own dice, so that its timing does not change the faults.
   const [dice, chatDice] = [new Dice(options.seed), new Dice(options.seed + 1)]
   const deployment = await prepareDeployment(options, onEnd)
-  const libraries = [
-    ...CURRENT,
-    ...(options.hasReleased ? await loadReleased(deployment.home) : []),
-  ]
   const firstMs = performance.now()
   await deployment.start()
   const scene = { deployment, dice, backups: [], startMs: performance.now() - firstMs }
@@ -68,8 +63,8 @@ async function run(options: DeployOptions, onEnd: OnEnd) {
   const from = await head()
   const worker = startWorker(await connectRedis(deployment.port, onEnd), from)
   const all = Array.from(
-    { length: options.pages + libraries.length },
-    (_, number) => new Page(deployment, libraries[number % libraries.length], number, from),
+    { length: options.pages + LIBRARIES.length },
+    (_, number) => new Page(deployment, LIBRARIES[number % LIBRARIES.length], number, from),
   )
   onEnd(() => all.forEach(({ client }) => client.close()))
   const [pages, sleepers] = [all.slice(0, options.pages), all.slice(options.pages)]
@@ -119,7 +114,7 @@ async function run(options: DeployOptions, onEnd: OnEnd) {
     await secrets.rotate()
     const endings = await Promise.all(
       producers.map((target, at) =>
-        startAnswer(target, `answer:${round}:${at}`, pages.slice(0, libraries.length), onEnd),
+        startAnswer(target, `answer:${round}:${at}`, pages.slice(0, LIBRARIES.length), onEnd),
       ),
     )
     const result = await restart(fault)

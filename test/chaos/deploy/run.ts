@@ -7,7 +7,6 @@
  * - `--ballast 32`: megabytes of further history. The default is 0 if all restarts are clean.
  * - `--down 5000`: milliseconds between an exit and the next start.
  * - `--directive 'history-save no'`: a further line of the configuration. This one must fail the run.
- * - `--no-released`: leaves out the released clients, which need the git history.
  *
  * Exits with 1 if a guarantee is violated, or if a fault never hit its moment.
  */
@@ -28,7 +27,6 @@ const { values } = parseArgs({
     ballast: { type: 'string' },
     down: { type: 'string', default: '0' },
     directive: { type: 'string', multiple: true, default: [] },
-    'no-released': { type: 'boolean', default: false },
   },
 })
 
@@ -62,7 +60,6 @@ const { restarts, published, readers, answers, violations } = await deployChaos(
   ballastMb: Number(values.ballast ?? (faults.every(isClean) ? 0 : 32)),
   downMs: Number(values.down),
   directives: values.directive,
-  hasReleased: !values['no-released'],
   onRestart(restart) {
     const times = timesOf(restart).map(([name, ms]) => `${name} ${seconds(ms)}`)
     console.log(

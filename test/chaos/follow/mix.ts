@@ -21,10 +21,17 @@ export function faultOf(topology: Topology, name: string): HistoryFault {
   throw new Error(`the ${topology} topology has no fault '${name}'`)
 }
 
-/** Picks the faults and operations that a topology supports, in shuffled passes. */
-export function mixFaults(topology: Topology, count: number, seed: number): string[] {
+/** Picks the faults and operations that a topology supports, in shuffled passes. `previous-release` needs a build of it. */
+export function mixFaults(
+  topology: Topology,
+  count: number,
+  seed: number,
+  hasPrevious = false,
+): string[] {
   const dice = new Dice(seed)
-  const supported = Object.entries(ALL).filter(([, fault]) => supports(topology, fault))
+  const supported = Object.entries(ALL).filter(
+    ([name, fault]) => supports(topology, fault) && (hasPrevious || name !== 'previous-release'),
+  )
   const plan: string[] = []
   for (let pass = 0; plan.length < count; pass++) {
     const names = supported

@@ -238,7 +238,7 @@ async function rollingRestart(scene: Scene): Promise<void> {
   const revokeAt = async (gateway: GatewayProcess): Promise<undefined> => {
     await askNode(gateway, 'TOKEN', 'REVOKE', 'SUB', `unused${gateway.port}-${Math.round(now())}`)
   }
-  // A process that was killed, or ran the previous release, left no tombstone. Each gateway that knew it waits until its lease ends.
+  // A process that was killed left no tombstone. Each gateway that knew it waits until its lease ends.
   await waitUntil(
     'a revocation is confirmed at every gateway',
     () => Promise.all(stage.gateways.map(revokeAt)).then(() => true),
@@ -261,7 +261,7 @@ async function rollingRestart(scene: Scene): Promise<void> {
 /** Rolls one gateway back for some seconds, and upgrades it again. */
 async function previousRelease(scene: Scene): Promise<void> {
   const { stage, dice, previous, presence } = scene
-  if (previous === undefined) throw new Error('there is no build of the previous release')
+  if (previous === undefined) throw new Error('previous-release needs --previous FOLDER')
   const gateway = dice.pick(stage.gateways)
   const { setup } = gateway
   await redeploy(scene, gateway, { ...setup, dist: previous })

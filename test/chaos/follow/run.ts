@@ -17,7 +17,6 @@ import { PRESENCE_MUTANTS } from '../presence/mutants.ts'
 import { historyChaos, type HistoryChaosReport } from './history-chaos.ts'
 import { mixFaults } from './mix.ts'
 import { HISTORY_MUTANTS } from './mutants.ts'
-import { buildPreviousRelease } from './previous-release.ts'
 import type { Round } from './trace.ts'
 
 const { values } = parseArgs({
@@ -59,22 +58,19 @@ function wholeNumber(option: 'seed' | 'faults'): number {
 
 /** @returns True if it passed. */
 async function run(): Promise<boolean> {
-  const { fault, dist, dump } = values
+  const { fault, dist, previous, dump } = values
   const faults =
-    fault === undefined ? mixFaults(topology, wholeNumber('faults'), seed) : planOf(fault)
+    fault === undefined
+      ? mixFaults(topology, wholeNumber('faults'), seed, previous !== undefined)
+      : planOf(fault)
   const report = await historyChaos({
     ...{ topology, program, seed, faults, hasPresence: true, log: console.log },
     ...(dist === undefined ? {} : { dist: resolve(dist) }),
-    previous: await previousFor(faults),
+    previous: previous && resolve(previous),
   })
   print(report)
   if (dump !== undefined) writeFileSync(dump, JSON.stringify(report, abridge))
   return report.violations.length === 0 && report.failure === undefined
-}
-
-async function previousFor(faults: readonly string[]): Promise<string | undefined> {
-  if (!faults.includes('previous-release')) return undefined
-  return values.previous === undefined ? buildPreviousRelease() : resolve(values.previous)
 }
 
 function abridge(key: string, value: unknown): unknown {
@@ -147,7 +143,6 @@ async function tryMutants(): Promise<boolean> {
       seed,
       faults,
       dist,
-      previous: await previousFor(faults),
       hasPresence: serial >= HISTORY_MUTANTS.length,
     })
     rmSync(dirname(dist), { recursive: true })

@@ -35,14 +35,9 @@ export class StreamingBackend {
       url: routes.map(({ url }) => url),
       env: BACKEND_ENV,
       timeoutMs: 60_000,
-      fetch: async (url, init) => {
-        const body = (init.body as string | undefined) ?? ''
-        wire.request(body)
-        const response = await fetch(url, init)
-        const route = routes.find((one) => one.url === new URL(url).origin)
-        if (!response.ok && route?.build === 'released')
-          await wire.failedAtRelease(body, response.clone())
-        return response
+      fetch: (url, init) => {
+        wire.request((init.body as string | undefined) ?? '')
+        return fetch(url, init)
       },
     }
     this.#backend = createBackend(this.#options)

@@ -175,10 +175,7 @@ async function run(options: PublishChaosOptions, onEnd: OnEnd): Promise<PublishR
   while (!(await Promise.race([settled, sleep(1_000)]))) for (const site of sites) await leave(site)
   // Its reply follows every message that has been published.
   await subscriber.ping()
-  const published = [...pages, ...backends]
-    .flatMap((publisher) => publisher.published)
-    // No later version can restore their order. As publishers of their own, they keep every other check.
-    .map((one) => (wire.overtaken.has(one.payload) ? { ...one, publisher: numbers++ } : one))
+  const published = [...pages, ...backends].flatMap((publisher) => publisher.published)
   return {
     published,
     arrived: arrived.length,

@@ -5,7 +5,7 @@
  * the faults of `--fault drop,kill,cut-upstream,script-flush,hook-down,hook-500`. Exits with 1 if a guarantee is violated, or if the run
  * missed a case, such as a lost reply.
  *
- * With `--mixed`, every second gateway runs the last release, built from git. `--against DIR` takes another built checkout instead.
+ * With `--against DIR`, every second gateway runs the build in that checkout, such as the previous release.
  * The gateways get the arguments after a further `--`, such as `--ws-publish-rate 50`.
  *
  * With `--mutants` it runs on copies of the server that have a bug, and exits with 1 unless each violates its guarantee.
@@ -13,7 +13,6 @@
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { percentile } from '../../bench/statistics.ts'
-import { buildPreviousRelease } from '../follow/previous-release.ts'
 import { buildMutant, removeMutants } from '../mutants.ts'
 import { PUBLISH_MUTANTS } from './mutants.ts'
 import { publishChaos, type PublishReport } from './publish-chaos.ts'
@@ -33,19 +32,13 @@ const { values, positionals } = parseArgs({
     rest: { type: 'string', default: '1000' },
     outage: { type: 'string', default: '3000' },
     seed: { type: 'string', default: '1' },
-    mixed: { type: 'boolean', default: false },
     against: { type: 'string' },
     mutants: { type: 'boolean', default: false },
   },
 })
 
-async function releasedDist(): Promise<string | undefined> {
-  if (values.against !== undefined) return resolve(values.against, 'dist')
-  return values.mixed ? buildPreviousRelease() : undefined
-}
-
 const options = {
-  releasedDist: await releasedDist(),
+  releasedDist: values.against && resolve(values.against, 'dist'),
   directives: positionals,
   seed: Number(values.seed),
   gateways: Number(values.gateways),
@@ -95,8 +88,6 @@ function print({
   console.log(`pipelines cut ${wire.cutPipelines}, retries at the other build ${wire.moved}`)
   for (const [prefix, count] of wire.errorsInPipelines)
     console.log(`  ${prefix} within a pipeline: ${count}`)
-  if (wire.overtaken.size > 0)
-    console.log(`overtaken within a request to a released gateway: ${wire.overtaken.size}`)
   for (const name of missed) console.log(`MISSED: ${name}`)
   console.log(`seed ${options.seed}, violations ${violations.length}`)
   for (const name of new Set(violations.map(({ guarantee }) => guarantee))) {

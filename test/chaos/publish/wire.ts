@@ -1,5 +1,4 @@
 import type { WebSocket } from 'ws'
-import type { ErrorFields } from '../../../shared/operations/error.ts'
 import { RespReader } from '../../../shared/protocol/resp/reader.ts'
 import { isError, isPush, type RespValue } from '../../../shared/protocol/resp/types.ts'
 import { textOf } from '../../support/topologies/ask-node.ts'
@@ -22,8 +21,6 @@ export class Wire {
   cutPipelines = 0
   /** Messages of bursts that were resent to a gateway of the other build. */
   moved = 0
-  /** Messages that a released gateway failed while it published later ones of their request, as 0.4.0 does after SCRIPT FLUSH. */
-  readonly overtaken = new Set<string>()
   readonly #lastBuilds = new Map<string, Build>()
   readonly #hasArrived: (payload: string) => boolean
 
@@ -36,15 +33,6 @@ export class Wire {
     const payloads = body.match(PAYLOAD) ?? []
     if (payloads.length > 0) this.batches.push(payloads.length)
     if (payloads.filter(this.#hasArrived).length > 1) this.repeatedBatches++
-  }
-
-  /** Takes the error response of a released gateway to a request of a backend. */
-  async failedAtRelease(body: string, response: Response): Promise<void> {
-    const { error } = (await response.json()) as { error?: ErrorFields }
-    const counts = error?.receivers ?? []
-    const last = counts.findLastIndex((count) => count !== null)
-    for (const [at, payload] of (body.match(PAYLOAD) ?? []).entries())
-      if (at < last && counts[at] === null) this.overtaken.add(payload)
   }
 
   /** Watches the connection of a page that subscribes to nothing. @param build Unknown behind the load balancer. */
