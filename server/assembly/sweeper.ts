@@ -1,5 +1,6 @@
 import type { RespValue } from '../../shared/protocol/resp/types.ts'
 import type { Timer } from '../base/clock.ts'
+import type { Control } from '../control/control.ts'
 import { sweepAbandoned } from '../history/upstream/abandoned.ts'
 import { SWEEP_ABANDONED } from '../presence/upstream/scripts.ts'
 import { dataKey } from '../upstream/names.ts'
@@ -15,7 +16,7 @@ type Step = () => Promise<RespValue | undefined>
 type SweeperHost = Pick<
   Environment & Routing,
   'broker' | 'clock' | 'config' | 'dataLine' | 'scheduler'
->
+> & { readonly control: Pick<Control, 'isAdmitted'> }
 
 /** Removes expired data that no traffic may come to remove: publish ids, and what the upstream keeps for rules that this gateway lacks. */
 export class Sweeper {
@@ -29,11 +30,11 @@ export class Sweeper {
   }
 
   start(): void {
-    const { broker, clock, scheduler } = this.#host
+    const { broker, clock, control, scheduler } = this.#host
     this.#idle = this.#steps()
     this.#timer = clock.every(SWEEP_MS, () => {
       scheduler.forEach(broker.memoryIds.expire(clock.monotonicMs()), () => {})
-      for (const step of this.#idle.splice(0)) void this.#run(step)
+      if (control.isAdmitted) for (const step of this.#idle.splice(0)) void this.#run(step)
     })
   }
 

@@ -6,6 +6,7 @@ import type { NodeFacts } from './shared-control.ts'
 export function aloneControl(clock: Clock, describe: () => NodeFacts): Control {
   return {
     isAlone: true,
+    isAdmitted: true,
     number: 0,
     share: () => {},
     start: () => {},

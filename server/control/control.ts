@@ -92,6 +92,8 @@ export interface ControlFigures {
 export interface Control {
   /** No upstream, or `upstream-control no`: every change is made here alone. */
   readonly isAlone: boolean
+  /** False until a heartbeat has found no peer with an incompatible version. Until then, leave the shared data alone. */
+  readonly isAdmitted: boolean
   /** Number of this gateway, 0 alone: ids of clients and revocations are this × 2^40 and a counter. */
   readonly number: number
   /** Adds a part; before the start. */

@@ -31,6 +31,7 @@ import { Roster } from './membership/roster.ts'
 import type { SharedClock } from './shared-clock.ts'
 import type { Signature } from './signature.ts'
 import { SkewWatch } from './membership/skew-watch.ts'
+import { VersionCheck } from './membership/versions.ts'
 import type { CommitAnswer, ControlStore, Heartbeat, LoggedEntry, SeenNode } from './store.ts'
 
 /** What a gateway says of itself in the registry, but for what the control plane knows. */
@@ -122,6 +123,7 @@ export class SharedControl implements Control, ControlUser {
   readonly #listeners: ((isFenced: boolean) => void)[] = []
   #number: number
   readonly #mismatches: MismatchWatch
+  readonly #versions: VersionCheck
   #isStarted = false
   #isJoining = true
   #isBeating = false
@@ -166,6 +168,7 @@ export class SharedControl implements Control, ControlUser {
     this.#rejoin = new Rejoin({ clock, log, settings, state: journal.local, id })
     this.#skew = new SkewWatch(parts.sharedClock, journal.local, log)
     this.#mismatches = new MismatchWatch(clock, log)
+    this.#versions = new VersionCheck(log)
     this.#joining = new Joining({
       clock: parts.sharedClock,
       scheduler: parts.scheduler,
@@ -216,6 +219,10 @@ export class SharedControl implements Control, ControlUser {
 
   get number(): number {
     return this.#number
+  }
+
+  get isAdmitted(): boolean {
+    return this.#versions.isAdmitted
   }
 
   get mayCreateNamespace(): boolean {
@@ -292,7 +299,9 @@ export class SharedControl implements Control, ControlUser {
   }
 
   get problems(): readonly string[] {
-    const problems = [this.#problem, this.#follower.problem].filter((one) => one !== undefined)
+    const problems = [this.#problem, this.#versions.problem, this.#follower.problem].filter(
+      (one) => one !== undefined,
+    )
     if (problems.length === 0 && this.#isFenced) problems.push(this.#rejoin.problem ?? NOT_YET)
     return problems
   }
@@ -355,8 +364,9 @@ export class SharedControl implements Control, ControlUser {
     const { applied, confirmations } = this.#begin(uuid, enforced)
     try {
       const mode = isLocalFirst ? 'merge' : 'edit'
+      const maySend = line.isUp && this.#versions.problem === undefined
       // Until the first heartbeat a version is local time. One from a fast clock would beat later edits after a loss of the upstream.
-      const isSent = line.isUp && (isLocalFirst || this.#parts.sharedClock.isSet)
+      const isSent = maySend && (isLocalFirst || this.#parts.sharedClock.isSet)
       const answer: CommitAnswer = isSent
         ? await this.#parts.store.commit({ entry, mode, replaces })
         : { state: 'unknown' }
@@ -629,7 +639,8 @@ export class SharedControl implements Control, ControlUser {
     if (!this.#isStarted || !line.isUp) return undefined
     this.#isBeating = true
     const sentMs = clock.monotonicMs()
-    const leaseMs = settings.seconds('upstream-lease') * 1_000
+    const isRejected = this.#versions.problem !== undefined
+    const leaseMs = isRejected ? 0 : settings.seconds('upstream-lease') * 1_000
     const { self } = this
     let answer
     try {
@@ -643,6 +654,7 @@ export class SharedControl implements Control, ControlUser {
     }
     const nowMs = clock.monotonicMs()
     this.#problem = undefined
+    if (!this.#versions.allows(self, answer.nodes, leaseMs)) return undefined
     this.#number = answer.number
     this.#parts.sharedClock.observe(answer.timeMs, sentMs, nowMs)
     this.#skew.check()

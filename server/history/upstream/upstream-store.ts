@@ -63,7 +63,7 @@ export interface UpstreamStoreParts {
   readonly atEndOfTurn: (callback: () => void) => void
   readonly clock: Clock
   readonly config: Settings
-  readonly control: Pick<Control, 'self' | 'nodes' | 'refusal' | 'onFence'>
+  readonly control: Pick<Control, 'isAdmitted' | 'self' | 'nodes' | 'refusal' | 'onFence'>
   readonly line: DataLine
   readonly log: Logger
   readonly peerLog: PeerLog
@@ -188,6 +188,8 @@ export class UpstreamHistoryStore implements HistoryStore {
   get problems(): readonly string[] {
     const problem = this.#link?.problem ?? this.#policyProblem
     if (problem !== undefined) return [problem]
+    // The control plane reports why.
+    if (!this.#parts.control.isAdmitted) return []
     const isRecorded = this.#isRecorded()
     if (isRecorded && this.#hasJoined) {
       return this.isAvailable ? [] : ['history: loading from the upstream']
@@ -208,7 +210,9 @@ export class UpstreamHistoryStore implements HistoryStore {
         this.#sendCheckIn()
       },
       down: () => this.#cache.disconnected(),
-      missed: () => endEpoch(link, clock),
+      missed: () => {
+        if (control.isAdmitted) endEpoch(link, clock)
+      },
       message: (channel, payload) => {
         if (channel === wake) return this.#sendCheckIn()
         if (channel === inbox) return this.#rollCall.message(byteStringOf(payload))
@@ -233,7 +237,8 @@ export class UpstreamHistoryStore implements HistoryStore {
     for (const timer of this.#timers) timer.cancel()
     this.#link = undefined
     this.#rollCall.stop()
-    if (link) await handOver({ ...this.#parts, link, recorder: this.#recorder })
+    if (link && this.#parts.control.isAdmitted)
+      await handOver({ ...this.#parts, link, recorder: this.#recorder })
     this.#recorder?.stop()
     link?.stop()
   }
@@ -287,6 +292,7 @@ export class UpstreamHistoryStore implements HistoryStore {
   #fenceChanged(isFenced: boolean): void {
     if (isFenced) return this.#cache.setOpen(false)
     if (this.#link === undefined) return
+    if (!this.#hasJoined) this.#sendCheckIn()
     this.#catchUps++
     this.#link.run(READ, [], () => {
       this.#catchUps--
@@ -334,7 +340,7 @@ export class UpstreamHistoryStore implements HistoryStore {
 
   #sendCheckIn(): void {
     const link = this.#link
-    if (link?.isUp !== true) return
+    if (link?.isUp !== true || !this.#parts.control.isAdmitted) return
     if (this.#checkIn !== 'idle') {
       this.#checkIn = 'again'
       return

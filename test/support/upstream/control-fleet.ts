@@ -131,6 +131,7 @@ export class Fleet {
     options: {
       readonly disk?: FakeDisk
       readonly name?: string
+      readonly version?: string
       readonly users?: Readonly<Record<string, string>>
       readonly directives?: Directives
       readonly isConnected?: boolean
@@ -158,7 +159,7 @@ export class Fleet {
       id: serial.toString(16).padStart(16, '0'),
       describe: () => ({
         name: options.name ?? `gateway-${serial}`,
-        version: '1.0.0',
+        version: options.version ?? '1.0.0',
         addresses: { resp: '', http: '', admin: '' },
         startedAtMs: 0,
         clients: 0,

@@ -33,6 +33,7 @@ export function nodeRecord(fields: Partial<NodeRecord> = {}): NodeRecord {
 /** A control plane that answers when the test says so. */
 export class FakeControl implements Control {
   readonly isAlone = false
+  readonly isAdmitted = true
   readonly number = 1
   readonly self = nodeRecord()
   nodes: readonly KnownNode[] = []
