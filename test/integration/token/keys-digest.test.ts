@@ -36,7 +36,7 @@ test('a key set file changes only the keys digest, and the order of its keys doe
     return digestsOf(server)
   }
   expect(reloaded(jwks(b, a))).toEqual(before)
-  expect(reloaded(jwks(b))).toEqual({ ...before, keys: expect.not.stringMatching(before.keys!) })
+  expect(reloaded(jwks(b))).toEqual({ ...before, keys: expect.not.stringMatching(before.keys) })
 })
 
 test('a refresh from a key URL changes no digest', async () => {
