@@ -58,11 +58,6 @@ export function recheckChannel(channel: string, options: CutoffOptions): TaskCom
   return recheckOf(target(channel, options), options)
 }
 
-/** A {@link recheck} for servers up to 0.4.0, which lack PURPOSE. */
-export function recheckByMessage(user: string, options: CutoffOptions): TaskCommand {
-  return signOut(user, recheckTexts(options))
-}
-
 /** Rejects all of a user's tokens. When a timed ban ends, those from before it stay revoked. */
 export function ban(user: string, options: TimedOptions = {}): TaskCommand {
   return revoke([...subject(user), 'HARD', ...duration(options)], options)
@@ -107,12 +102,12 @@ export function undo(id: number): TaskCommand {
 }
 
 function recheckOf(words: readonly string[], options: CutoffOptions): TaskCommand {
-  return revoke([...words, ...cutoff(options), 'PURPOSE', 'RECHECK'], recheckTexts(options))
-}
-
-/** Clients and gateways up to 0.4.0 recognize a recheck by this message. */
-function recheckTexts(options: CutoffOptions): CutoffOptions {
-  return { ...options, reason: options.reason ?? 'recheck', message: REVOCATION_TEXTS.permissions }
+  return revoke([...words, ...cutoff(options), 'PURPOSE', 'RECHECK'], {
+    ...options,
+    reason: options.reason ?? 'recheck',
+    // Otherwise clients would get the default text, which says that their access is revoked.
+    message: REVOCATION_TEXTS.permissions,
+  })
 }
 
 function revoke(words: readonly string[], { reason, message, dryRun }: TaskOptions): TaskCommand {

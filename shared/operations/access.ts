@@ -19,7 +19,6 @@ import {
   WARNING,
 } from './confirmed.ts'
 import { cutoffOf, type CutoffInput } from './cutoff.ts'
-import { BackendError } from './error.ts'
 import { counted, DRY_RUN, MAX_NAME_BYTES, NAMES, namesOf, USER } from './fields.ts'
 import { operation, type Display, type Link } from './operation.ts'
 import { warningOf } from './revocations.ts'
@@ -114,12 +113,7 @@ export const recheck = operation({
   result: signOut.result,
   positional: ['user'],
   example: { user: '42' },
-  run: (link, input) =>
-    endTokens(link, task.recheck, input).catch((error: unknown) => {
-      // The command line may be newer than the server. After ERR, nothing has changed.
-      if (!(error instanceof BackendError && error.code === 'ERR')) throw error
-      return endTokens(link, task.recheckByMessage, input)
-    }),
+  run: (link, input) => endTokens(link, task.recheck, input),
   show: (result, input) => removal(result.user, 'rechecked', result, input),
 })
 

@@ -1,4 +1,4 @@
-import { BackendError, badArgument } from './error.ts'
+import { badArgument } from './error.ts'
 import { fieldsOf, isFields, normalized } from './normalize.ts'
 import type { MessageOptions } from './publish.ts'
 import type { Flat } from './schema.ts'
@@ -85,17 +85,16 @@ export function methodsOf(invoke: Invoke, cutoffMs: () => number): OperationMeth
       const { signal, timeoutMs, ...given } = namedArguments(name, args)
       const schema = operationOf(name).input
       const input = normalized(schema, given) as Fields
-      const isUpToNow = schema.properties?.['beforeMs'] && input['beforeMs'] === undefined
-      if (isUpToNow) input['beforeMs'] = cutoffMs()
+      if (schema.properties?.['beforeMs'] && input['beforeMs'] === undefined) {
+        input['beforeMs'] = cutoffMs()
+        // Another host may mint tokens by a clock that is ahead.
+        input['live'] ??= true
+      }
       const options = {
         signal: signal ?? undefined,
         timeoutMs: normalized({ type: 'integer' }, timeoutMs ?? undefined),
       }
-      const result = await (isUpToNow ? coveringLive(invoke) : invoke)(
-        name,
-        input,
-        options as CallOptions,
-      )
+      const result = await invoke(name, input, options as CallOptions)
       // These two return bare values, as the plugin's methods of the same names do.
       if (name === 'position') return result['position']
       if (name !== 'publish') return result
@@ -108,15 +107,6 @@ export function methodsOf(invoke: Invoke, cutoffMs: () => number): OperationMeth
     return method('publish')({ ...options, messages })
   }
   return { ...methods, publishBatch } as Record<keyof OperationMethods, unknown> as OperationMethods
-}
-
-/** Another host may mint tokens by a clock that is ahead. Servers up to 0.4.0 reject `live`. */
-function coveringLive(invoke: Invoke): Invoke {
-  return (name, input, options) =>
-    invoke(name, { live: true, ...input }, options).catch((error: unknown) => {
-      if (!(error instanceof BackendError && error.argument === 'live')) throw error
-      return invoke(name, input, options)
-    })
 }
 
 /** Reads the arguments of a method into one object. @throws {BackendError} */
