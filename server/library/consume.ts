@@ -11,8 +11,6 @@ import { sleep } from '../../shared/base/clock.ts'
 const WAIT_MS = 20_000
 /** One busy channel may fill the page. */
 const PAGE = { count: 1_000, limit: 1_000 }
-/** For 0.3.0, which has no `limit`. */
-const UNPAGED = { count: 100 }
 const BACKOFF = { baseMs: 250, maxMs: 5_000 }
 const START = /^(\d{1,16}-\d{1,16}|[0$])$/
 
@@ -43,12 +41,6 @@ export type ConsumeMethod = (
 
 type Positions = Map<string, string>
 
-/** The state of one loop. */
-interface Reader {
-  readonly positions: Positions
-  size: { readonly count: number; readonly limit?: number }
-}
-
 interface ConsumeParts {
   readonly read: OperationMethods['read']
   /** The default of `onError`. */
@@ -69,12 +61,7 @@ export function consumeMethod(parts: ConsumeParts): ConsumeMethod {
     const stop = new AbortController()
     // A worker that has saved no position yet must not skip its backlog.
     const from = 'from' in options ? (options.from ?? '0') : '$'
-    const messages = follow(
-      parts,
-      { positions: startsOf(channels, from), size: PAGE },
-      options,
-      stop,
-    )
+    const messages = follow(parts, startsOf(channels, from), options, stop)
     const end = messages.return.bind(messages)
     // A generator's own `return` would wait for the next message.
     messages.return = (value) => {
@@ -106,7 +93,7 @@ function startsOf(channels: unknown, from: unknown): Positions {
 
 async function* follow(
   parts: ConsumeParts,
-  reader: Reader,
+  positions: Positions,
   options: ConsumeOptions,
   stop: AbortController,
 ): ReturnType<ConsumeMethod> {
@@ -116,7 +103,7 @@ async function* follow(
   options.signal?.addEventListener('abort', abort)
   try {
     while (!signal.aborted && !parts.isClosed?.()) {
-      for (const message of await nextMessages(parts, reader, options, signal)) {
+      for (const message of await nextMessages(parts, positions, options, signal)) {
         if (signal.aborted) return
         yield message
       }
@@ -129,18 +116,17 @@ async function* follow(
 /** Reads until a call succeeds, or the signal aborts. */
 async function nextMessages(
   { read, log, isClosed }: ConsumeParts,
-  reader: Reader,
+  positions: Positions,
   options: ConsumeOptions,
   signal: AbortSignal,
 ): Promise<KeptMessage[]> {
-  const { positions } = reader
-  for (let failures = 0, { size } = reader; !signal.aborted;) {
+  for (let failures = 0; !signal.aborted;) {
     try {
       // `$` is resolved first and without a wait, or a retry or a gap would move it past messages.
       const unfixed = [...positions].filter(([, position]) => position === '$')
       const channels = Object.fromEntries(unfixed.length > 0 ? unfixed : positions)
       const waitMs = unfixed.length > 0 || [...positions.values()].includes('0') ? 0 : WAIT_MS
-      return advance(positions, await read(channels, { ...size, waitMs, signal }), size.count)
+      return advance(positions, await read(channels, { ...PAGE, waitMs, signal }))
     } catch (error) {
       if (signal.aborted || isClosed?.()) break
       if (!(error instanceof BackendError)) throw error
@@ -151,35 +137,19 @@ async function nextMessages(
       } else if (error.retry) {
         await (options.onError ? options.onError(error) : log(error))
         await sleep(fullJitter(failures++, BACKOFF, Math.random), signal)
-        // The outage may have been an upgrade.
-        size = reader.size = PAGE
-      } else if (code === 'BADREQUEST' && error.argument === 'limit' && size.limit) {
-        size = reader.size = UNPAGED
-      } else if (code === 'ERR' && !size.limit && size.count > 1) {
-        // A reply above the size limit has no code of its own.
-        size = { count: Math.ceil(size.count / 4) }
       } else throw error
     }
   }
   return []
 }
 
-/** Returns the messages that are due, and moves the positions past them. */
-function advance(positions: Positions, page: ResultOf<'read'>, count: number): KeptMessage[] {
-  const due: KeptMessage[] = []
-  const counts = new Map<string, number>()
-  for (const message of page.messages) {
-    const taken = (counts.get(message.channel) ?? 0) + 1
-    counts.set(message.channel, taken)
-    positions.set(message.channel, message.position)
-    due.push(message)
-    // This channel may have more messages that precede the rest of the page. `$` must not be read twice, though.
-    if (taken === count && ![...positions.values()].includes('$')) return due
-  }
+/** Returns the messages of a page, and moves the positions past them. */
+function advance(positions: Positions, page: ResultOf<'read'>): KeptMessage[] {
+  for (const { channel, position } of page.messages) positions.set(channel, position)
   for (const [channel, next] of Object.entries(page.channels)) {
     const [from, to] = [parsePosition(positions.get(channel) ?? ''), parsePosition(next)]
     // A gateway's newest position can lag behind one from another gateway.
     if (!from || !to || comparePositions(from, to) <= 0) positions.set(channel, next)
   }
-  return due
+  return page.messages
 }

@@ -20,8 +20,7 @@ export interface Failure {
 /** The end of one request. */
 export type Outcome = { readonly result: JsonObject } | Failure
 
-const NO_API =
-  'set "http-api yes" or use the admin listener, check the path of the URL, and upgrade a server that has no backend API'
+const NO_API = 'set "http-api yes" or use the admin listener, and check the path of the URL'
 const WRONG_HOST = 'a proxy denies the request, or the host name is not in admin-hosts'
 
 /** The Retry-After of these codes spreads the reconnects of browsers, and is longer than the default timeout. */

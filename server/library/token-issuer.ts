@@ -13,7 +13,6 @@ import {
 } from '../../shared/token/mint.ts'
 import { pkcs8Of } from './signing/private-key.ts'
 import { KeyFault, keyPairAlgorithm, signerOf, type VerifyingSigner } from './signing/signer.ts'
-import { LARGE_TOKEN_BYTES } from '../../shared/token/status.ts'
 import { isRecord } from './checks.ts'
 import type { IssueClock } from './issue-clock.ts'
 import type { LargerLimit } from './large-tokens.ts'
@@ -90,10 +89,7 @@ export function tokenIssuer(
     } catch (error) {
       const isLarge = error instanceof BackendError && error.cause instanceof TokenSizeFault
       if (!isLarge || !largerLimit || settings.maxTokenBytes !== undefined) throw error
-      const maxTokenBytes = await largerLimit((probe) =>
-        sign({ ...settings, maxTokenBytes: LARGE_TOKEN_BYTES }, probe),
-      )
-      return sign({ ...settings, maxTokenBytes }, request)
+      return sign({ ...settings, maxTokenBytes: await largerLimit() }, request)
     }
   }
 

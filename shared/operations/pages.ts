@@ -4,7 +4,7 @@ import { comparePositions, parsePosition, type Position } from '../protocol/posi
 import { ENTRY_BYTES, MAX_REPLY_MB, replyTooLarge } from '../protocol/resp/reply-size.ts'
 import { listOf, pairsOf, textOf } from '../protocol/resp/shape.ts'
 import { isError, isTagged, type RespValue } from '../protocol/resp/types.ts'
-import { parseGap, SYNTAX_ERROR } from '../protocol/texts.ts'
+import { parseGap } from '../protocol/texts.ts'
 import { BackendError, fieldsOfLine } from './error.ts'
 import { messageOf, type KeptMessage } from './message.ts'
 import { accepted, call, forEach, option, type Link } from './operation.ts'
@@ -120,10 +120,7 @@ async function readPage(
     entries.push({ cursor, message, position: positionOf(message.position) })
   })
   entries.sort((a, b) => comparePositions(a.position, b.position))
-  const unfinished = new Set(listOf(names ?? []).map(cursorOf))
-  // Only a server without PAGE exceeds the limit.
-  for (const { cursor } of entries.splice(options.limit ?? Infinity)) unfinished.add(cursor)
-  return { entries, unfinished }
+  return { entries, unfinished: new Set(listOf(names ?? []).map(cursorOf)) }
 }
 
 /** @returns The streams and the unfinished channels, as far as there are any. */
@@ -133,17 +130,15 @@ async function xread(
   { count, limit = PAGE_MESSAGES, waitMs }: ReadOptions,
 ): Promise<readonly RespValue[]> {
   const names = cursors.map(({ channel }) => channel)
-  const words = [
+  const reply = await link.send([
+    'XREAD',
+    ...option('PAGE', limit),
     ...option('COUNT', count),
     ...option('BLOCK', waitMs || undefined),
     'STREAMS',
     ...names,
     ...cursors.map(({ position }) => position),
-  ]
-  const reply = await link.send(['XREAD', ...option('PAGE', limit), ...words])
-  // The command line may be connected to 0.3.0.
-  if (isError(reply) && reply.message === SYNTAX_ERROR)
-    return [withoutGap(await link.send(['XREAD', ...words]), names)]
+  ])
   return listOf(withoutGap(reply, names) ?? [])
 }
 

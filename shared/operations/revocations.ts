@@ -2,9 +2,8 @@ import * as task from './access-tasks.ts'
 import { CONFIRM_MS } from '../protocol/fleet.ts'
 import { parseId, showId } from '../base/id.ts'
 import { fieldsOf, listOf, textOf } from '../protocol/resp/shape.ts'
-import { isError, type RespValue } from '../protocol/resp/types.ts'
+import type { RespValue } from '../protocol/resp/types.ts'
 import { userOf } from '../protocol/subject.ts'
-import { errorPrefix } from '../protocol/error-prefix.ts'
 import { CONFIRM_ERRORS, confirmed, futureCutoffWarning, WARNING } from './confirmed.ts'
 import { badArgument } from './error.ts'
 import { CHANNEL, counted, NAMES, namesOf, shownTime, USER } from './fields.ts'
@@ -140,13 +139,7 @@ export async function listRevocations(
   const found: Revocation[] = []
   let next = cursor
   do {
-    const reply = await link.send(pageCommand(words, PAGE, next))
-    // Servers up to 0.3.0 have neither pages nor KIND.
-    if (next === null && isError(reply) && errorPrefix(reply.message) === 'ERR') {
-      const all = listOf(await call(link, 'TOKEN', 'REVOCATIONS', ...filter)).map(revocationOf)
-      return all.filter(({ kind }) => kinds?.includes(kind) ?? true)
-    }
-    const page = pageOf(reply)
+    const page = pageOf(await link.send(pageCommand(words, PAGE, next)))
     found.push(...page.revocations)
     next = page.cursor
     if (next !== null) await spill?.(found)

@@ -1,6 +1,4 @@
-import type { ErrorFields } from '../../../shared/operations/error.ts'
 import { operationOf, type ResultOf } from '../../../shared/operations/table.ts'
-import { withoutBatchIndex } from '../../../shared/protocol/texts.ts'
 import type { Failure } from '../outcome.ts'
 import { errorOf } from '../requests/call-error.ts'
 import type { Call, Encoded } from '../requests/sender.ts'
@@ -126,14 +124,17 @@ export class Batch implements Call {
     this.#needsSplit = false
     for (const [at, each] of this.#sent.entries()) {
       const receivers = counts[at]
-      const error = errorAt(failure.error, at)
+      const error = failure.error.errors?.[at]
       if (typeof receivers === 'number') {
         each.resolve({ receivers })
         this.#pending.delete(each)
       } else if (error) {
         each.failures.push({ ...failure, error })
         if (!error.retry && this.#pending.delete(each)) giveUp(each)
-      } else this.#needsSplit = true
+      } else {
+        // A damaged response has no outcome for this message.
+        this.#needsSplit = true
+      }
     }
     return this.#pending.size > 0 && !this.#needsSplit
   }
@@ -155,15 +156,4 @@ export class Batch implements Call {
 
 function giveUp({ input, failures, reject }: Publish): void {
   reject(errorOf(operationOf('publish'), input, failures))
-}
-
-/** The error of one failed message. Version 0.3.0 reports only the first, which stands for the others if it is an outage. */
-function errorAt(
-  { code, message, retry, receivers, errors }: ErrorFields,
-  at: number,
-): ErrorFields | undefined {
-  if (errors) return errors[at] ?? undefined
-  const own = withoutBatchIndex(message)
-  if (receivers?.indexOf(null) === at) return { code, message: own, retry }
-  return retry ? { code: 'TRYAGAIN', message: `its batch failed: ${own}`, retry } : undefined
 }

@@ -11,7 +11,7 @@ import { sampleOf, type Family } from './family.ts'
 import { historyRules, needsSender } from './rules.ts'
 
 /** The subject of tokens that only ask the server a question. */
-export const PROBE_USER = 'respcast-setup-check'
+const PROBE_USER = 'respcast-setup-check'
 
 /** The wait for another check, after a server did not answer. */
 const RETRY_MS = 60_000
@@ -123,7 +123,7 @@ async function findProblems(
     if (probe === undefined) continue
     if (needsSender(family)) {
       const publishing = family.publish ? verdict : await verdictOf(family, probe, methods, true)
-      // Servers up to 0.5.0 omit the field.
+      // The field is absent if the publish is denied, or the channel has no history rule.
       if (publishing?.sender === false) anonymous.push(glob)
     }
     if (!needsHook(family)) continue

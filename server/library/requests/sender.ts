@@ -114,7 +114,7 @@ export class Sender {
         if (outcome.isAnswer && !isTemporary) return undefined
         this.#urls.delete(url)
         this.#urls.add(url)
-        // Another gateway may have the API, as in a rolling upgrade.
+        // Another URL may have the API, as while a change of `http-api` is deployed.
         if (!isTemporary) candidates.delete(url)
         else retryAfterMs = Math.min(retryAfterMs, outcome.retryAfterMs ?? 0)
         if (

@@ -95,12 +95,9 @@ test('read stops in front of a loss between its pages, which the next call repor
   })
 })
 
-test('read keeps to its limit on a server without PAGE', async () => {
+test('read keeps to its limit, and the next call continues', async () => {
   const { channels, link } = backlog(3, (at) => at)
-  const old: Link = {
-    send: (command) => link.send(command.map((word) => (word === 'PAGE' ? 'UNKNOWN' : word))),
-  }
-  const result = await read.run(old, { channels, limit: 2 })
+  const result = await read.run(link, { channels, limit: 2 })
   expect(indexesOf(result)).toEqual([0, 1])
-  expect(indexesOf(await read.run(old, { channels: result.channels }))).toEqual([2])
+  expect(indexesOf(await read.run(link, { channels: result.channels }))).toEqual([2])
 })

@@ -111,7 +111,7 @@ test.each([
 })
 
 /** Runs the real operation over a store of ids, behind a proxy that loses requests and responses. A payload is its own receiver count. */
-function faultyServer(dice, isOld) {
+function faultyServer(dice) {
   const [ids, arrived] = [new Map(), []]
   async function send([, id, channel, payload]) {
     const fail = (message) => ({ type: 'error', message })
@@ -131,11 +131,7 @@ function faultyServer(dice, isOld) {
       .run({ send, defaultId: init.headers['idempotency-key'] }, JSON.parse(init.body))
       .then(
         (result) => Response.json(result),
-        (error) =>
-          Response.json(
-            { error: { ...error.toJSON(), ...(isOld && { errors: undefined }) } },
-            { status: error.retry ? 503 : 400 },
-          ),
+        (error) => Response.json({ error }, { status: error.retry ? 503 : 400 }),
       )
     return dice.oneIn(6) ? dice.pick([resets, hangs, echoes(502), echoes(429)])(init) : response
   }
@@ -148,7 +144,7 @@ test.each(times(12, (seed) => seed + 1))(
     const dice = new Dice(seed)
     const random = vi.spyOn(Math, 'random').mockImplementation(() => dice.unit())
     onTestFinished(() => random.mockRestore())
-    const { serve, arrived } = faultyServer(dice, seed % 2 === 0)
+    const { serve, arrived } = faultyServer(dice)
     const { publish } = backendOf([serve, serve, serve], { timeoutMs: 600_000 })
     const starts = times(4, (at) => sleep(at * 7))
     const calls = times(150, async (at) => {

@@ -1,18 +1,10 @@
 import { expect, test } from 'vitest'
 import { createBackend } from '../../../server/library/index.ts'
 
-test('consume never moves back to a lagging position, and asks a server without pages for less after an oversized reply', async () => {
+test('consume never moves back to a lagging position', async () => {
   const message = { channel: 'a', position: '1-6' }
-  const unknown = {
-    code: 'BADREQUEST',
-    message: 'limit is not an argument',
-    retry: false,
-    argument: 'limit',
-  }
   const replies = [
-    Response.json({ error: unknown }, { status: 400 }),
     Response.json({ messages: [], channels: { a: '1-3' } }),
-    Response.json({ error: { code: 'ERR', message: 'too large', retry: false } }, { status: 400 }),
     Response.json({ messages: [message], channels: { a: '1-6' } }),
   ]
   const requests: unknown[] = []
@@ -23,10 +15,17 @@ test('consume never moves back to a lagging position, and asks a server without 
     fetch: async (_, { body }) => replies[requests.push(JSON.parse(body as string)) - 1],
   })
   expect((await consume('a', { from: '1-5' }).next()).value).toEqual(message)
-  const sizes = [{ count: 1_000, limit: 1_000 }, { count: 100 }, { count: 100 }, { count: 25 }]
-  expect(requests).toEqual(
-    sizes.map((size) => ({ channels: { a: '1-5' }, waitMs: 20_000, ...size })),
-  )
+  const request = { channels: { a: '1-5' }, waitMs: 20_000, count: 1_000, limit: 1_000 }
+  expect(requests).toEqual([request, request])
+})
+
+test('consume throws if the server rejects its page', async () => {
+  const error = { code: 'BADREQUEST', message: 'limit is wrong', retry: false, argument: 'limit' }
+  let requests = 0
+  const fetch = async () => (requests++, Response.json({ error }, { status: 400 }))
+  const { consume } = createBackend({ url: 'http://127.0.0.1', password: 'p', fetch })
+  await expect(consume('a', { from: '1-5' }).next()).rejects.toMatchObject(error)
+  expect(requests).toBe(1)
 })
 
 test.each([

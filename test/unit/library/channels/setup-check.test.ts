@@ -48,7 +48,7 @@ test.each([
   [{ history: true, publish: () => true }, false, 1],
   [{ history: { sender: true } }, false, 1],
   [{ history: true, publish: () => true }, true, 0],
-  // A released server.
+  // The channel has no history rule at the server.
   [{ history: true, publish: () => true }, undefined, 0],
   [{ history: { sender: false }, publish: () => true }, false, 0],
   [{ publish: () => true }, false, 0],
