@@ -9,7 +9,7 @@ import type { Settings } from '../config/settings.ts'
 import { DirectoryLocks, type StateFiles } from '../storage/directory-locks.ts'
 import { workerPath } from '../storage/worker-path.ts'
 import { countRevocations } from '../token/revoke/stored.ts'
-import { staysInWorkingFolder } from './compat/working-folder.ts'
+import { staysInWorkingFolder } from './migrate/working-folder.ts'
 
 /** Watchers skip dot folders, and an install would empty `node_modules`. The development profile locks `.respcast` itself. */
 const HIDDEN = '.respcast/embedded'

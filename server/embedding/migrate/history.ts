@@ -1,14 +1,14 @@
 import { copyFileSync, existsSync } from 'node:fs'
-import type { SavedId } from '../../../broker/once/memory-ids.ts'
+import type { SavedId } from '../../broker/once/memory-ids.ts'
 import {
   encodeSnapshot,
   readSnapshot,
   type SavedChannel,
   type Summary,
-} from '../../../history/snapshot/format.ts'
-import type { DirectoryLock } from '../../../storage/directory-lock.ts'
-import { createFileNow } from '../../../storage/files.ts'
-import { isSameLock } from '../../../storage/lock-stamp.ts'
+} from '../../history/snapshot/format.ts'
+import type { DirectoryLock } from '../../storage/directory-lock.ts'
+import { createFileNow } from '../../storage/files.ts'
+import { isSameLock } from '../../storage/lock-stamp.ts'
 
 /** A history snapshot, with all its times by the wall clock. */
 interface Snapshot {

@@ -9,7 +9,7 @@ import type { Settings } from '../../config/settings.ts'
 import { SNAPSHOT_NAME } from '../../history/snapshot/snapshot-file.ts'
 import { LOCK_NAME } from '../../storage/directory-lock.ts'
 import { countRevocations } from '../../token/revoke/stored.ts'
-import { mergeFolders } from './merge/folders.ts'
+import { mergeFolders } from './folders.ts'
 
 /**
  * Reports whether the state stays in the working folder. A server that is not part of a fleet first merges both folders.
