@@ -241,7 +241,7 @@ test('parts that serve peers write no line that is not sampled, but for their ow
       // Once, at start.
       'embedding/host/routes.ts',
       'embedding/state.ts',
-      'embedding/compat/working-folder.ts',
+      'embedding/migrate/working-folder.ts',
       'embedding/unreachable.ts',
       'embedding/generated-secret.ts',
       // Once, for a proxy that is not trusted, and for a slow close.
