@@ -12,12 +12,11 @@ import type { Entrance } from '../access/entrance.ts'
 import { peerAddress } from '../headers.ts'
 import type { HttpHost } from '../http-host.ts'
 
-/** What `respcast doctor` cannot see from outside. Other releases read it, so only add fields. */
+/** What `respcast doctor` cannot see from outside. The previous release reads it too, so keep its fields. */
 export interface Facts {
   readonly listener: Entrance['listener']
   readonly webSocketPath: string
-  /** Older servers omit it. */
-  readonly lacksRedisUrl?: boolean
+  readonly lacksRedisUrl: boolean
   /** The time by which tokens are validated. */
   readonly nowMs: number
   readonly leewaySeconds: number
@@ -29,8 +28,8 @@ export interface Facts {
   readonly forwardedFor: readonly string[]
   /** `client-ip-header` */
   readonly addressHeader: string
-  /** Warnings of secrets that are placeholders, for a caller that may run INFO. Older servers omit it. */
-  readonly secrets?: readonly string[]
+  /** Warnings of secrets that are placeholders, for a caller that may run INFO. */
+  readonly secrets: readonly string[]
   /** Present if revocations will fill their quota, for a caller that may run INFO. */
   readonly quota?: QuotaWarning | undefined
   /** Null if the caller may not run INFO. */
@@ -38,9 +37,9 @@ export interface Facts {
     readonly problems: readonly string[]
     readonly hasUpstream: boolean
     readonly hasHistory: boolean
-    /** The problems of the upstream, history and presence. Missing up to 0.4.0, as are the hazards. */
-    readonly upstreamProblems?: readonly string[]
-    readonly hazards?: readonly Hazard[]
+    /** The problems of the upstream, history and presence. */
+    readonly upstreamProblems: readonly string[]
+    readonly hazards: readonly Hazard[]
   } | null
 }
 
