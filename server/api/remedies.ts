@@ -9,7 +9,7 @@ type Command = readonly CommandArgument[]
 
 /**
  * Extends a link's NOPERM replies with what was denied, and the change that allows it. It needs only Redis' error texts, so it works
- * over RESP with a server of any release.
+ * over RESP too.
  *
  * @param commands All that the task runs, as ACL rules name them, so that one change is enough.
  */

@@ -1,5 +1,5 @@
-// Programs rely on more than the operations offer when they pass only text or bytes: a synchronous publish, any bytes as the channel, and
-// the `ERR_` codes. Such calls go directly to the core, and all others to the operation.
+// A call with only text or bytes gets more than the operations offer: a synchronous publish, any bytes as the channel, and the `ERR_`
+// codes. Such calls go directly to the core, and all others to the operation.
 
 import { bytesIn, hasLoneSurrogate, LONE_SURROGATE, wellFormed } from '../../shared/base/bytes.ts'
 import { causeOfReply } from '../../shared/protocol/error-cause.ts'

@@ -1,5 +1,6 @@
-// The texts that are part of the protocol, and the code that reads them. Released clients, libraries, command lines, consoles and
-// gateways match them, so they cannot change. Every other text may: decide by a code or a field, and add nothing here that can have one.
+// The texts that are part of the protocol, and the code that reads them. Clients, libraries, command lines, consoles and gateways match
+// them, also those of the previous release during a deploy. Every other text may change: decide by a code or a field, and add nothing
+// here that can have one.
 //
 // A `line` is an error reply without its `-`.
 
@@ -154,7 +155,7 @@ export function isModeratorsText(text: string): boolean {
   return !Object.values<string>(REVOCATION_TEXTS).includes(text)
 }
 
-/** The reasons that, with an empty author, mark a stored revocation as a summary. Released gateways reject a further field. */
+/** The reasons that, with an empty author, mark a stored revocation as a summary. Gateways reject a record with a further field. */
 export const SUMMARY_REASONS = {
   repeats: 'earlier calls, merged',
   widened: 'earlier sign-outs and removals, merged at the limit',
@@ -219,7 +220,7 @@ export function isNoSuchClient(line: string): boolean {
   return line.startsWith(NO_SUCH_CLIENT)
 }
 
-// Commands and options that an older server lacks
+// Unknown commands and options
 
 /** Redis' reply to an unknown option. */
 export const SYNTAX_ERROR = 'ERR syntax error'
@@ -229,7 +230,7 @@ export function unknownCommandText(name: string): string {
   return `unknown command '${name}'`
 }
 
-/** Recognizes {@link unknownCommandText}. Redis before 7.0 quotes with backticks. */
+/** Recognizes {@link unknownCommandText}, as from an upstream that gets a command of Respcast. Redis before 7.0 quotes with backticks. */
 export function isUnknownCommand(line: string, name: string): boolean {
   return /^ERR unknown command .(\w+)/i.exec(line)?.[1]?.toUpperCase() === name
 }

@@ -18,7 +18,7 @@ export interface TokenRequestBody {
 /** The bits of {@link TokenStatus.rights}. */
 export const RIGHTS = { subscribe: 1, publish: 2 } as const
 
-/** With `true`, a token that closely follows a recheck, sign-out or removal is provisional. Servers up to 0.4.0 ignore the claim. */
+/** With `true`, a token that closely follows a recheck, sign-out or removal is provisional. */
 export const SETTLE_CLAIM = 'respcast_settle'
 
 /** The claim with the {@link TokenStatus}. It travels in the token, so that a `token` function needs no code for it. */

@@ -1,4 +1,4 @@
-// Releases up to 0.3.0 keep their state in the working folder. After a rollback, both folders have some.
+// Opens the state that releases up to 0.3.0 stored in the working folder. After a rollback to one of them, both folders have some.
 
 import { existsSync, readdirSync } from 'node:fs'
 import { basename, join } from 'node:path'

@@ -72,7 +72,7 @@ export async function readPage(
   if (query === undefined) return Buffer.from(`{"position":"${position}"}`)
   const slices = await readMessages(scheduler, caller, query, position)
   if (isFailure(slices)) return slices
-  // An older server ignores the parameter, and so promises nothing.
+  // Clients of 0.6.0 trust a strict range only with this confirmation.
   const strict = query.isStrict ? '"strict":true,' : ''
   return Buffer.concat([
     Buffer.from(`{"position":"${position}",${strict}"messages":[`),

@@ -23,9 +23,8 @@ export function readWatches(query: string): string[][] | string {
 }
 
 /**
- * The comments about presence that open a stream. A server without presence ignores watches, which clients detect by the absence of
- * `watching`. An older one ignores `ttlMs` and sets the state for good, so clients look for `state-ttl` before they send it. Each
- * `member` names a channel that the user leaves only when the stream ends.
+ * The comments about presence that open a stream. `watching` confirms the watches. Clients of 0.6.0 send `ttlMs` only after
+ * `state-ttl`. Each `member` names a channel that the user leaves only when the stream ends.
  */
 export function presenceComments(
   { identity, subscriptions }: Client,

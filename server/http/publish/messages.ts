@@ -45,7 +45,7 @@ export function readMessages(json: Buffer): readonly Message[] | string {
   } catch {
     return 'the request body is not valid JSON'
   }
-  // A form that an older server rejects. It would ignore a header or a parameter, and publish the message.
+  // `check` is in the body, because a proxy that drops a header or a parameter would have the message published.
   const [only, other] =
     Array.isArray(value) || typeof value !== 'object' ? [] : Object.entries(value ?? {})
   const isCheck = only?.[0] === 'check' && other === undefined

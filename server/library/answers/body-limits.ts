@@ -3,7 +3,7 @@
 import type { UIMessage } from 'ai'
 import { Rejection, tooLarge } from './rejection.ts'
 
-/** A page of 0.3.0 posts the whole chat. At four tokens for a key and its value, this fits a context of a million tokens. */
+/** A page may post the whole chat. At four tokens for a key and its value, this fits a context of a million tokens. */
 export const MAX_BODY_VALUES = 250_000
 
 /** `JSON.stringify`, the SDK and database drivers recurse. */

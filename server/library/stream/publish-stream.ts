@@ -20,7 +20,7 @@ export interface PublishStreamOptions {
   readonly signal?: AbortSignal | undefined
   /** A connection to Respcast for the position and the history, if the target is its upstream. */
   readonly gateway?: StreamTarget | undefined
-  /** Sends a chunk over 60 KB in parts, which pages of version 0.2.0 cannot read. Default: only through `respcast/backend`. */
+  /** Sends a chunk over 60 KB in parts, each of which counts against the history rule's `count`. Default: only through `respcast/backend`. */
   readonly split?: boolean | undefined
   /** Returns the text that readers get when the source throws. By default they learn nothing about the error. */
   readonly errorMessage?: ((error: unknown) => string) | undefined

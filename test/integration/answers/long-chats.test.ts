@@ -122,7 +122,7 @@ test.each([
     expect(chat.error).toBeUndefined()
     expect(stored()).toEqual(chat.messages)
     expect(Math.max(...sizes)).toBeLessThan(10_000)
-    // A backend of 0.3.0 may read the chat from the body.
+    // The application may read the chat from the body.
     expect(bodies).toEqual(wholeBodies)
   }
 })
@@ -134,7 +134,7 @@ test('a body that the application prepares reaches answer unchanged', async () =
   expect(bodies).toEqual([body])
 })
 
-test('a page may post a whole chat with 3,000 tool calls, as those of 0.3.0 do', async () => {
+test('a page may post a whole chat with 3,000 tool calls', async () => {
   const output = thirty((at) => at)
   const calls = thirty((at) => call(`c${at}`, 'output-available', { input: {}, output }))
   const turns = Array.from({ length: 100 }, (_, at) => [

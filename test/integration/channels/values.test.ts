@@ -26,7 +26,7 @@ const KEPT = [
 
 const asJson = (value) => JSON.parse(JSON.stringify(value))
 
-/** Released programs can rely on how `publish` converts these. */
+/** Applications can rely on how `publish` converts these. */
 const CONVERTED = [
   [{ method() {}, symbol: Symbol('a') }, {}],
   ...[NaN, -Infinity, Symbol('a'), undefined, new Date(NaN)].map((value) => [[value], [null]]),

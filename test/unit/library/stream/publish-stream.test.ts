@@ -57,7 +57,7 @@ test('sends heartbeats in a pause, and the whole burst after it without a wait',
   ])
 })
 
-test('keeps a large chunk whole by default, as released readers need it', async () => {
+test('keeps a large chunk whole by default, so that it is one message of the history', async () => {
   const [target, large] = [recorder(), 'x'.repeat(150_000)]
   const { done } = await publishStream(target, 'answer:9', [large])
   await Promise.all([done, pass(1000)])

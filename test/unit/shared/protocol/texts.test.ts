@@ -3,7 +3,7 @@ import * as texts from '../../../../shared/protocol/texts.ts'
 
 const { CHANNEL_DENIED, SUMMARY_REASONS, withDenialCause } = texts
 
-// Released programs match these texts, and cannot be changed. If a row fails, restore the text.
+// The previous release or stored data depends on these texts. If a row fails, restore the text.
 test.each<[reader: string, actual: unknown, released: unknown]>([
   ['backends retry without an id', texts.NOT_PUBLISHED, 'TRYAGAIN not published'],
   ['clients do not publish twice', texts.MAYBE_PUBLISHED, 'TRYAGAIN unknown whether published'],
@@ -73,10 +73,10 @@ test.each<[reader: string, actual: unknown, released: unknown]>([
     [texts.NO_SUCH_CLIENT, texts.NO_SUCH_CLIENT_ID],
     ['ERR No such client', 'ERR No such client ID'],
   ],
-  ['the command line omits an option', texts.SYNTAX_ERROR, 'ERR syntax error'],
+  ['Redis clients detect an unknown option', texts.SYNTAX_ERROR, 'ERR syntax error'],
   ['the command line names a flag', texts.argumentText('for', 'is required'), 'for is required'],
   ['backends split a failed batch', texts.withBatchIndex(3, 'denied'), 'messages[3]: denied'],
-  ['clients detect a missing command', texts.unknownCommandText('X'), "unknown command 'X'"],
+  ['publishStream detects a missing command', texts.unknownCommandText('X'), "unknown command 'X'"],
 ])('a text is fixed because %s', (_, actual, released) => {
   expect(actual).toEqual(released)
 })
