@@ -33,7 +33,6 @@ await build({
         main: 'server/main.ts',
         embed: 'server/embed.ts',
         edge: 'server/edge.ts',
-        'token/minter': 'server/token/minter.ts',
         backend: 'server/library/index.ts',
       },
       // The manifest's `sideEffects` describes dist/, and would declare all sources free of them.

@@ -12,7 +12,6 @@ export const ERROR_CODES = {
   ERR_ACL_FILE: 'The ACL file cannot be read or contains errors.',
   ERR_LISTEN: 'A listener could not be opened.',
   ERR_DATA_DIR: 'The data directory cannot be used.',
-  ERR_MINT: 'A token was not minted, because the server would reject it.',
   ERR_NOT_PUBLISHED: 'A message could not be sent to the upstream, or the reply did not arrive.',
   ERR_NO_POSITION: 'A channel has no history rule, or the history is not available.',
   ERR_NOT_AWAITED: 'A receiver count was used before the upstream had answered.',
@@ -31,7 +30,6 @@ const CAUSES: Partial<Record<ErrorCode, string>> = {
   ERR_LISTEN: 'CONFIG',
   ERR_DATA_DIR: 'CONFIG',
   ERR_DIR_IN_USE: 'CONFIG',
-  ERR_MINT: 'BADREQUEST',
   ERR_NOT_AWAITED: 'BADREQUEST',
 }
 

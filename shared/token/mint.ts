@@ -58,7 +58,7 @@ export function headerOf({ algorithm, kid }: Pick<Signer, 'algorithm' | 'kid'>):
 /** The default of `jwt-claim`. */
 export const DEFAULT_CLAIM = 'respcast'
 
-/** An invalid setting or request. Each entry point converts it to its own error class. */
+/** An invalid setting or request. The library converts it to a `BackendError`. */
 export class MintFault extends Error {}
 
 /** The token exceeds `maxTokenBytes`. */

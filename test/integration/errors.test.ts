@@ -99,7 +99,6 @@ test('a setup mistake is CONFIG', async () => {
 
 test.each([
   ['respcast', 'respcast/backend', ['BackendError']],
-  ['respcast', 'respcast/token', ['RespcastError']],
   ['respcast/client', 'respcast/client', ['RespProtocolError', 'TokenRouteError']],
   ...['react', 'vue', 'svelte'].map((name) => [
     `respcast/${name}`,

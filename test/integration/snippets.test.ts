@@ -39,7 +39,6 @@ const SURROUNDINGS = `
     }
     const app: import('fastify').FastifyInstance
     const redis: import('ioredis').Redis
-    const minter: import('respcast/token').TokenMinter
     const respcast: import('respcast/backend').Backend
     const db: {
       roomsOf(user: string): Promise<string[]>
@@ -83,7 +82,6 @@ const CONFIG = {
     paths: {
       respcast: [join(ROOT, 'dist/server/embed.d.ts')],
       'respcast/backend': [join(ROOT, 'dist/server/library/index.d.ts')],
-      'respcast/token': [join(ROOT, 'dist/server/token/minter.d.ts')],
       'respcast/client': [join(ROOT, 'web/client/index.ts')],
       'respcast/react': [join(ROOT, 'web/bindings/react/index.ts')],
       'respcast/vue': [join(ROOT, 'web/bindings/vue/index.ts')],

@@ -19,14 +19,15 @@ async function serverArguments(): Promise<{ args: string[]; http: number; admin:
 
 test('The entry points share their classes, and stack traces name functions', () => {
   const program = `import fastify from 'fastify'
-    import { respcast } from 'respcast'
-    import { RespcastError } from 'respcast/token'
+    import { BackendError, respcast, RespcastError } from 'respcast'
+    import * as backend from 'respcast/backend'
+    console.log(BackendError === backend.BackendError)
     const app = fastify().register(respcast, { directives: { 'no-such-directive': 1 } })
     await app.ready().catch((error) => console.log(error instanceof RespcastError, error.stack))`
   const output = execFileSync(process.execPath, ['--input-type=module', '-e', program], {
     cwd: ROOT,
   })
-  expect(output.toString()).toMatch(/^true ConfigError.*at loadSources /s)
+  expect(output.toString()).toMatch(/^true\ntrue ConfigError.*at loadSources /s)
 })
 
 test(

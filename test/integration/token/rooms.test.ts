@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { tokenMinter } from '../../../server/token/minter.ts'
+import { tokenMinter } from '../../support/token/minter.ts'
 import { ask } from '../../support/wire/ask.ts'
 import { connectBrowser } from '../../support/client/browser-client.ts'
 import { DEFAULT_USER, eventually, opener } from '../../support/wire/opened.ts'

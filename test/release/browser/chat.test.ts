@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { tokenMinter } from '../../../server/token/minter.ts'
+import { tokenMinter } from '../../support/token/minter.ts'
 import { ANN, BOB, CLEO, openChat } from '../../browser/chat-page.ts'
 import { describeInChromium } from '../../browser/chromium.ts'
 import { PATIENCE, screenshot, startExample } from '../../browser/example.ts'

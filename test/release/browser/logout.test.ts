@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { tokenMinter } from '../../../server/token/minter.ts'
+import { tokenMinter } from '../../support/token/minter.ts'
 import { describeInChromium } from '../../browser/chromium.ts'
 import { openHarness, TRANSPORTS } from '../../browser/transports.ts'
 import { RealFleet } from '../../support/upstream/real-fleet.ts'

@@ -4,11 +4,10 @@ import { fastify } from 'fastify'
 import { respcast } from 'respcast'
 import { BackendError, createBackend } from 'respcast/backend'
 import { connect } from 'respcast/client'
-import { tokenMinter } from 'respcast/token'
 import { expect, test } from 'vitest'
 import { WebSocket } from 'ws'
 
-test('the plugin, the backend library and the minter work together', async () => {
+test('the plugin, the backend library and the client work together', async () => {
   const [secret, password] = [1, 2].map(() => randomBytes(32).toString('hex'))
   const app = fastify()
   await app.register(respcast, {
@@ -23,11 +22,8 @@ test('the plugin, the backend library and the minter work together', async () =>
   })
   app.respcast.onPublish('news', () => ({ payload: new TextEncoder().encode('checked') }))
   const url = await app.listen({ port: 0, host: '127.0.0.1' })
-  const backend = createBackend({ url, password })
-  const token = await tokenMinter({ issuer: 'i', audience: 'a', secret }).mint({
-    sub: '42',
-    channels: ['news'],
-  })
+  const backend = createBackend({ url, password, jwt: { issuer: 'i', audience: 'a', secret } })
+  const token = await backend.token('42', { channels: ['news'] })
   const client = connect(`${url.replace('http', 'ws')}/ws`, { token, WebSocket })
   try {
     const seen = []
@@ -44,14 +40,11 @@ test('the plugin, the backend library and the minter work together', async () =>
   }
 })
 
-test('the minter signs with a private key', async () => {
+test('the backend library signs with a private key', async () => {
   const privateKey = generateKeyPairSync('ed25519').privateKey.export({
     type: 'pkcs8',
     format: 'pem',
   })
-  expect(
-    await tokenMinter({ issuer: 'i', audience: 'a', privateKey, algorithm: 'EdDSA' }).mint({
-      sub: '42',
-    }),
-  ).toMatch(/^ey/)
+  const backend = createBackend({ env: {}, jwt: { privateKey, algorithm: 'EdDSA' } })
+  expect(await backend.token('42')).toMatch(/^ey/)
 })

@@ -146,7 +146,7 @@ describe('the installed packages', () => {
       import { respcast } from 'respcast'
       import { connect } from 'respcast/client'
       import { useChannel } from 'respcast/react'
-      import { tokenMinter } from 'respcast/token'
+      import { createBackend } from 'respcast/backend'
       import * as client from 'respcast-client'
       import * as react from 'respcast-client/react'
       const app = fastify()
@@ -163,8 +163,8 @@ describe('the installed packages', () => {
       console.log(server.publish('news', 'in memory'), typeof plugin, typeof channel)
       await tested.publish('news', 'answered')
       tested.close()
-      const minter = tokenMinter({ issuer: 'i', audience: 'a', secret: 'x'.repeat(32) })
-      console.log((await minter.mint({ sub: '42' })).split('.').length)
+      const backend = createBackend({ env: {}, jwt: { secret: 'x'.repeat(32) } })
+      console.log((await backend.token('42')).split('.').length)
       await app.close()`,
     )
     const { stdout } = await run(folder, process.execPath, ['server.mjs'])
@@ -190,20 +190,13 @@ describe('their types', { timeout: 60_000 }, () => {
     export const receivers: Promise<number> = handle.publish('news', 'hello')
     import { publishStream } from 'respcast/stream'
     await publishStream(app.respcast, 'answer:9', ['hello'])
-    import { RespcastError, tokenMinter } from 'respcast/token'
-    import type { MinterOptions, MintRequest, TokenMinter } from 'respcast/token'
-    const options: MinterOptions = { issuer: 'https://a.example', audience: 'chat', secret: 'x' }
-    const request: MintRequest = { sub: '42', roles: ['member'], claims: { org: 'acme' } }
-    export const minter: TokenMinter<{ org: string }> = tokenMinter<{ org: string }>(options)
-    export const token: Promise<string> = minter.mint({ sub: '42', claims: { org: 'acme' } })
-    export const other: Promise<string> = tokenMinter(options).mint(request)
+    import { RespcastError } from 'respcast'
+    import { createBackend } from 'respcast/backend'
+    const backend = createBackend({ jwt: { issuer: 'https://a.example', audience: 'chat', secret: 'x' } })
+    export const token: Promise<string> = backend.token('42', { roles: ['member'], claims: { org: 'acme' } })
     export const isOurs = (error: unknown) => error instanceof RespcastError && error.code
-    // @ts-expect-error -- A token is of somebody.
-    void minter.mint({ roles: ['member'] })
-    // @ts-expect-error -- The application's tokens have no such claim.
-    void minter.mint({ sub: '42', claims: { team: 'acme' } })
-    // @ts-expect-error -- A secret signs no ES256.
-    tokenMinter({ ...options, algorithm: 'ES256' })
+    // @ts-expect-error -- A token needs a subject.
+    void backend.token({ roles: ['member'] })
   `
   const page = (library: string, hooks: string): string => `
     import { connect } from '${library}'

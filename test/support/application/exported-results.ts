@@ -189,10 +189,6 @@ export const APPLICATIONS: Readonly<Record<string, Application>> = {
     setup: WITH_CHANNELS,
     rows: { server: 'new api.TestServer()', declared: 'new api.TestServer<typeof channels>()' },
   },
-  token: {
-    entry: 'respcast/token',
-    rows: { ...errorRows('RespcastError'), minter: 'api.tokenMinter(given)' },
-  },
 }
 
 /** `membersOf` has the result of every method, so that only generic and overloaded ones need a row. */

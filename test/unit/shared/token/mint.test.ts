@@ -1,16 +1,23 @@
 import { generateKeyPairSync, type KeyObject } from 'node:crypto'
 import { describe, expect, test } from 'vitest'
+import { signerOf } from '../../../../server/library/signing/signer.ts'
+import type { MintRequest } from '../../../../shared/token/mint-types.ts'
+import { createMint, isMintFault } from '../../../../shared/token/mint.ts'
+import { tokenMinter } from '../../../support/token/minter.ts'
+import { FakeClock } from '../../../support/core/fake-clock.ts'
+import { folderWith } from '../../../support/folder.ts'
 import {
-  RespcastError,
-  tokenMinter,
-  type MinterOptions,
-  type MintRequest,
-} from '../../../server/token/minter.ts'
-import { FakeClock } from '../../support/core/fake-clock.ts'
-import { folderWith } from '../../support/folder.ts'
-import { AUD, ISS, NOW, SECRET, testAuthenticator, testIssuer } from '../../support/token/tokens.ts'
+  AUD,
+  ISS,
+  NOW,
+  SECRET,
+  testAuthenticator,
+  testIssuer,
+} from '../../../support/token/tokens.ts'
 import { join } from 'node:path'
-import { inherited } from '../../support/client/inherited.ts'
+import { inherited } from '../../../support/client/inherited.ts'
+
+type MinterOptions = Parameters<typeof tokenMinter>[0]
 
 const clock = new FakeClock(NOW * 1000)
 const OPTIONS: MinterOptions = { issuer: ISS, audience: AUD, secret: SECRET }
@@ -22,7 +29,6 @@ const ids = (count: number): number[] => Array.from({ length: count }, (_, id) =
 
 /** A pair of keys of each kind. */
 const RSA = generateKeyPairSync('rsa', { modulusLength: 2048 })
-const SHORT_RSA = generateKeyPairSync('rsa', { modulusLength: 1024 })
 const EC = generateKeyPairSync('ec', { namedCurve: 'P-256' })
 const EC384 = generateKeyPairSync('ec', { namedCurve: 'P-384' })
 const EC521 = generateKeyPairSync('ec', { namedCurve: 'P-521' })
@@ -32,9 +38,9 @@ function pemOf(key: KeyObject): string {
   return key.export({ type: key.type === 'public' ? 'spki' : 'pkcs8', format: 'pem' }) as string
 }
 
-describe('tokenMinter', () => {
+describe('createMint', () => {
   test('makes tokens that say what was asked for, for 15 minutes unless told otherwise', async () => {
-    const minter = tokenMinter<{ org: { id: string } }>(OPTIONS, clock)
+    const minter = tokenMinter(OPTIONS, clock)
     const token = await minter.mint({
       sub: '42',
       roles: ['member'],
@@ -95,69 +101,45 @@ describe('tokenMinter', () => {
     }
   })
 
-  test.each<[MinterOptions & { algorithm: string }, KeyObject | undefined]>([
-    [{ ...OPTIONS, secret: SECRET, algorithm: 'HS384' }, undefined],
-    [{ ...OPTIONS, secret: SECRET, algorithm: 'HS512' }, undefined],
+  test.each([
+    ['HS384', undefined],
+    ['HS512', undefined],
     ...(['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512'] as const).map(
-      (algorithm): [MinterOptions & { algorithm: string }, KeyObject] => [
-        { issuer: ISS, audience: AUD, privateKey: RSA.privateKey, algorithm },
-        RSA.publicKey,
-      ],
+      (algorithm) => [algorithm, RSA] as const,
     ),
-    [{ issuer: ISS, audience: AUD, privateKey: EC.privateKey, algorithm: 'ES256' }, EC.publicKey],
-    [
-      { issuer: ISS, audience: AUD, privateKey: pemOf(EC384.privateKey), algorithm: 'ES384' },
-      EC384.publicKey,
-    ],
-    [
-      { issuer: ISS, audience: AUD, privateKey: EC521.privateKey, algorithm: 'ES512' },
-      EC521.publicKey,
-    ],
-    [
-      { issuer: ISS, audience: AUD, privateKey: pemOf(ED.privateKey), algorithm: 'EdDSA' },
-      ED.publicKey,
-    ],
-    [{ issuer: ISS, audience: AUD, privateKey: ED.privateKey, algorithm: 'Ed25519' }, ED.publicKey],
-  ])('makes tokens that the server accepts: $algorithm', async (options, publicKey) => {
+    ['ES256', EC],
+    ['ES384', EC384],
+    ['ES512', EC521],
+    ['EdDSA', ED],
+    ['Ed25519', ED],
+  ] as const)('makes tokens that the server accepts: %s', async (algorithm, pair) => {
     const keys =
-      publicKey === undefined
+      pair === undefined
         ? ({ kind: 'secret', secret: SECRET } as const)
         : ({
             kind: 'public-key-file',
-            path: join(folderWith({ 'key.pem': pemOf(publicKey) }), 'key.pem'),
+            path: join(folderWith({ 'key.pem': pemOf(pair.publicKey) }), 'key.pem'),
           } as const)
     const { authenticator } = testAuthenticator({
-      issuers: [testIssuer({ keys, algorithms: [options.algorithm] })],
+      issuers: [testIssuer({ keys, algorithms: [algorithm] })],
     })
-    const token = await tokenMinter({ ...options, kid: 'k1' }, clock).mint({ sub: '42' })
-    expect(partOf(token, 0)).toEqual({ alg: options.algorithm, typ: 'JWT', kid: 'k1' })
+    const signer = signerOf(algorithm, pair ? pemOf(pair.privateKey) : SECRET, 'k1')
+    const token = await createMint(OPTIONS, signer, clock)({ sub: '42' })
+    expect(partOf(token, 0)).toEqual({ alg: algorithm, typ: 'JWT', kid: 'k1' })
     expect(await authenticator.authenticate(token)).toHaveProperty('ok.userName', 'jwt:42')
   })
 })
 
 describe('a minter is refused', () => {
-  const PAIR = { issuer: ISS, audience: AUD, algorithm: 'ES256' } as const
   test.each<[string, MinterOptions]>([
     ['issuer is required', { ...OPTIONS, issuer: '' }],
     ['audience is required', { ...OPTIONS, audience: [] }],
     ['claim must not be empty', { ...OPTIONS, claim: '' }],
     ['secret must be at least 32 bytes, got 31', { ...OPTIONS, secret: `${'x'.repeat(31)}\n` }],
     ['ES256 cannot be used with a secret', { ...OPTIONS, algorithm: 'ES256' } as never],
-    ['a signing key is required', { ...PAIR, privateKey: undefined } as never],
-    ['privateKey must be a private key, got a public key', { ...PAIR, privateKey: EC.publicKey }],
-    [
-      'privateKey must be an unencrypted PEM private key',
-      { ...PAIR, privateKey: pemOf(EC.publicKey) },
-    ],
-    ['cannot be used with ES256: use ES384', { ...PAIR, privateKey: EC384.privateKey }],
-    [
-      'cannot be used with none',
-      { ...PAIR, privateKey: EC.privateKey, algorithm: 'none' } as never,
-    ],
-    ['expected RSA (2048 bits or more)', { ...PAIR, privateKey: SHORT_RSA.privateKey }],
     ["'kid' header must be a string of at most 128 bytes", { ...OPTIONS, kid: 'k'.repeat(129) }],
-  ])('%s', (reason, options) => {
-    expect(() => tokenMinter(options, clock)).toThrow(RespcastError)
+  ])('%s', async (reason, options) => {
+    await expect(async () => tokenMinter(options, clock)).rejects.toSatisfy(isMintFault)
     expect(() => tokenMinter(options, clock)).toThrow(reason)
   })
 })
@@ -200,7 +182,7 @@ describe('a token is not minted, which the server would refuse', () => {
   ])('%s', async (reason, request) => {
     const minted = tokenMinter(OPTIONS, clock).mint(request)
     await expect(minted).rejects.toThrow(reason)
-    await expect(minted).rejects.toMatchObject({ code: 'ERR_MINT' })
+    await expect(minted).rejects.toSatisfy(isMintFault)
   })
 
   test.each<[string, MinterOptions, MintRequest]>([
@@ -256,7 +238,7 @@ describe('the claims for presence', () => {
     [{ id: 1n }, 'must be JSON'],
   ])('reject bad info (%#)', async (info, cause) => {
     const minted = minter.mint({ sub: '42', info })
-    await expect(minted).rejects.toThrow(RespcastError)
+    await expect(minted).rejects.toSatisfy(isMintFault)
     await expect(minted).rejects.toThrow(cause)
   })
 })
