@@ -14,7 +14,7 @@ export const ERROR_CODES = {
   ERR_DATA_DIR: 'The data directory cannot be used.',
   ERR_NOT_PUBLISHED: 'A message could not be sent to the upstream, or the reply did not arrive.',
   ERR_NO_POSITION: 'A channel has no history rule, or the history is not available.',
-  ERR_NOT_AWAITED: 'A receiver count was used before the upstream had answered.',
+  ERR_NOT_AWAITED: 'The promise of a receiver count was used as a value.',
   ERR_NESTED_COMMAND: 'A command completed while another command was executing.',
   ERR_DIR_IN_USE: 'Another server uses the data directory.',
   ERR_WORKER: 'A worker process could not start, or crashed and cannot be replaced.',

@@ -14,13 +14,22 @@ import { noRuleError } from '../history/rules.ts'
 import { NEWEST } from '../history/store.ts'
 import type { HttpHost } from '../http/http-host.ts'
 import type { Tracing } from '../http/tracing.ts'
-import { withCount } from './compat/number-result.ts'
 import type { RespcastHandle } from './handle.ts'
 
 type Method<Result> = (...args: unknown[]) => Promise<Result>
 
 /** A loop of awaited publishes never reaches the event loop by itself. After this many bytes, one waits until they are written. */
 const UNWRITTEN_BYTES = 65_536
+
+/** A promise that is used as the count would otherwise be `NaN` in a comparison, and `{}` in JSON. */
+const MUST_BE_AWAITED = { valueOf: notAwaited, toString: notAwaited, toJSON: notAwaited }
+
+function notAwaited(): never {
+  throw new RespcastError(
+    'ERR_NOT_AWAITED',
+    'the receiver count is a promise: await the result of publish() or spublish()',
+  )
+}
 
 /** Builds `publish` and `spublish`. */
 export function publishMethods(
@@ -50,18 +59,16 @@ export function publishMethods(
     const error = errorOf('channel', channel) ?? errorOf('payload', payload)
     if (error) return logged(Promise.reject(error))
     const message = { channel: copyOf(channel), payload: copyOf(payload) }
-    let count: number | undefined
     const run = (): Promise<number> => {
       const space = name === 'publish' ? 'channel' : 'shard'
       const receivers = core.publish(space, message.channel, message.payload)
       if (typeof receivers !== 'number') return receivers
-      count = receivers
       return paced(receivers, message.channel.length + message.payload.length)
     }
     // The core's own rejection comes first, because it has another code.
     if (core.hasStopped()) return logged(run().then(() => Promise.reject(stoppedError())))
     const promise = tracing ? tracing.publish(name, message, undefined, run) : run()
-    return withCount(promise, count)
+    return Object.assign(promise, MUST_BE_AWAITED)
   }
   return {
     publish(...args) {

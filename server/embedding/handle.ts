@@ -2,7 +2,6 @@ import type { AnyChannels, WithChannels } from '../library/channels/types.ts'
 import type { Backend } from '../library/index.ts'
 import type { PublishOptions } from '../../shared/operations/methods.ts'
 import type { PublishHook } from '../../shared/protocol/hook/publish-hook.ts'
-import type { Publish } from './compat/number-result.ts'
 import type { OrTestDouble } from './compat/test-doubles.ts'
 
 /** The publishing methods of `app.respcast`: Pub/Sub from within an application that embeds the server. */
@@ -12,9 +11,13 @@ export interface RespcastHandle {
    *
    * @returns The receivers, as PUBLISH counts them. It rejects with `ERR_NOT_PUBLISHED` while the upstream cannot be reached.
    */
-  publish: Publish<[options?: PublishOptions]>
+  publish: (
+    channel: string | Uint8Array,
+    payload: string | Uint8Array,
+    options?: PublishOptions,
+  ) => Promise<number>
   /** SPUBLISH. */
-  spublish: Publish
+  spublish: (channel: string | Uint8Array, payload: string | Uint8Array) => Promise<number>
 }
 
 // An interface matches index signatures, as in `Record<string, unknown>`, only if it merges with a namespace that has a value.

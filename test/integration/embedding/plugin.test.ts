@@ -62,17 +62,21 @@ describe('a Fastify application with the plugin', () => {
     expect(() => app.respcast.onPublish('a', undefined as never)).toThrow(TypeError)
   })
 
-  test('can use the receiver count without awaiting it', async () => {
-    const { server, app, port } = await application()
-    await (await subscriber(server, port)).subscribe('news')
-    const receivers: number = app.respcast.publish('news', 'hello')
-    expect(JSON.stringify({ receivers })).toBe('{"receivers":1}')
-    expect([receivers + 1, receivers > 0, String(receivers)]).toEqual([2, true, '1'])
-    expect(receivers.toFixed(1)).toBe('1.0')
-    expect(JSON.stringify(app.respcast.spublish('news', 'hello'))).toBe('0')
-    expect(await app.respcast.publish('news', 'hello').then((count) => count === 1)).toBe(true)
-    expect(server.gateway.core.counters.messagesPublished).toBe(3)
-  })
+  test.each(['publish', 'spublish'] as const)(
+    'must await the receiver count of %s',
+    async (name) => {
+      const { server, app } = await application()
+      const receivers = app.respcast[name]('news', 'hello')
+      const error = {
+        code: 'ERR_NOT_AWAITED',
+        message: expect.stringContaining('await the result'),
+      }
+      for (const convert of [Number, String, JSON.stringify])
+        expect(() => convert(receivers)).toThrow(expect.objectContaining(error))
+      expect(await receivers).toBe(0)
+      expect(server.gateway.core.counters.messagesPublished).toBe(1)
+    },
+  )
 
   test('must await the receiver count if there is an upstream', async () => {
     const upstream = `redis://127.0.0.1:${await freePort()}`
