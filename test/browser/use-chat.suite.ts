@@ -121,7 +121,7 @@ export function describeChatHooks(setUp) {
       load: () => stored,
       save: ({ messages }) => void (stored = messages),
     })
-    app.all('/api/chat*', routes.fastify)
+    app.all('/api/chat*', routes.handler.fastify)
     app.post('/token', () => token)
     app.get('/app.js', (_, reply) => reply.type('text/javascript; charset=utf-8').send(script))
     app.get('/', (_, reply) =>

@@ -66,7 +66,7 @@ const ROUTES = `
   const answer = async () => new Response()
   const tokenRoute: Backend['tokenRoute'] = () => answer
   const routes: AnswerRoutes = {
-    POST: answer, GET: answer, DELETE: answer, fetch: answer, fastify: answer, node() {}, async drain() {},
+    POST: answer, GET: answer, DELETE: answer, async drain() {},
   }
   fastify().post('/token', tokenRoute({ user: () => '42', grants: () => ({}) }).fastify)
   fastify().all('/chat*', routes.handler.fastify)

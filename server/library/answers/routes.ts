@@ -2,7 +2,6 @@ import { rawOf } from '../raw-backend.ts'
 import type { UIMessage } from 'ai'
 import { checkOptions } from '../checks.ts'
 import type { Added } from '../compat/added-members.ts'
-import { mountsOf, type AnswerMounts } from '../compat/answer-mounts.ts'
 import { handlerOf, type Handler } from '../http/handler.ts'
 import { headerOf, requestOf, type ServerRequest } from '../http/incoming.ts'
 import { USER_HEADER } from '../../../shared/protocol/expected-user.ts'
@@ -26,6 +25,7 @@ import { Rejection } from './rejection.ts'
 const MAX_BODY_BYTES = 32 * 1_048_576
 const METHODS = ['POST', 'GET', 'DELETE']
 const HEADERS = { 'cache-control': 'no-store', 'x-content-type-options': 'nosniff' }
+const WRONG_MOUNTS = { fetch: 'handler', node: 'handler', fastify: 'handler.fastify' }
 
 /** The type of `app.respcast` allows for test doubles without the other methods. */
 type Publisher = Pick<AnswerBackend, 'publish'> & Partial<Record<keyof AnswerBackend, unknown>>
@@ -42,7 +42,7 @@ interface Mountable {
 }
 
 /** The routes `POST <api>`, and `GET` and `DELETE <api>/<chatId>/stream`. */
-export interface AnswerRoutes extends Added<Mountable>, AnswerMounts {
+export interface AnswerRoutes extends Added<Mountable> {
   readonly POST: Method
   readonly GET: Method
   readonly DELETE: Method
@@ -82,9 +82,7 @@ export function answerRoutes<Message extends UIMessage = UIMessage, Incoming = R
   }
 
   const handler = handlerOf({ answer, report: (error) => report(options, error) })
-  // Not the handler itself: `export default routes` serves on workerd only as an object.
-  return {
-    ...mountsOf(handler),
+  return rejectingWrongMounts({
     handler,
     POST: handler,
     GET: handler,
@@ -92,7 +90,19 @@ export function answerRoutes<Message extends UIMessage = UIMessage, Incoming = R
     async drain() {
       while (running.size > 0) await Promise.all(running)
     },
+  })
+}
+
+/** With an undefined handler, `createServer` would start and never answer. The getters are not enumerable, so a spread works. */
+function rejectingWrongMounts(routes: AnswerRoutes): AnswerRoutes {
+  for (const [wrong, right] of Object.entries(WRONG_MOUNTS)) {
+    Object.defineProperty(routes, wrong, {
+      get() {
+        throw new TypeError(`answerRoutes has no routes.${wrong}: use routes.${right}`)
+      },
+    })
   }
+  return routes
 }
 
 function checked(backend: AnswerBackend, options: AnyOptions): AnyOptions {

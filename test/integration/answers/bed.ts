@@ -47,7 +47,7 @@ export function answerBed(gateways, options = {}) {
       headers: { user, 'content-type': 'application/json', ...headers },
       body: isPost ? JSON.stringify({ id, ...body }) : null,
     }
-    return instances[at].fetch(new Request(isPost ? API : `${API}/${id}/stream`, init))
+    return instances[at].handler(new Request(isPost ? API : `${API}/${id}/stream`, init))
   }
 
   function open({ at = 0, user = 'ann', grant = answerChannels(user), ...init } = {}) {
@@ -58,7 +58,7 @@ export function answerBed(gateways, options = {}) {
       client,
       api: API,
       headers: { user },
-      fetch: (url, request) => instances[at].fetch(new Request(url, request)),
+      fetch: (url, request) => instances[at].handler(new Request(url, request)),
       setMessages: (update) => void (chat.messages = update(chat.messages)),
     })
     const chat = new Chat({ id, transport, ...init })

@@ -46,7 +46,9 @@ async function open(initial, { limit = '100kb', ...options } = {}) {
     load: () => stored,
     save: ({ messages }) => (stored = messages),
   })
-  const url = await listening(express().use(express.json({ limit })).use('/api/chat', routes.node))
+  const url = await listening(
+    express().use(express.json({ limit })).use('/api/chat', routes.handler),
+  )
   const sizes = []
   const transport = new RespcastChatTransport({
     client,

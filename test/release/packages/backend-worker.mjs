@@ -112,7 +112,7 @@ export const routesOf = (respcast) =>
 export default {
   async fetch(request, env, context) {
     const respcast = globalThis.process ? fromProcess : createBackend({ env, timeoutMs: 60_000 })
-    if (request.url.includes('/chat')) return routesOf(respcast).fetch(request, env, context)
+    if (request.url.includes('/chat')) return routesOf(respcast).handler(request, env, context)
     if (request.url.includes('/token')) return tokenRouteOf(globalThis.process?.env ?? env)(request)
     if (request.url.endsWith('/decided')) return Response.json(decided)
     if (request.url.endsWith('/burst'))

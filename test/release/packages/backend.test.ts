@@ -234,9 +234,9 @@ const NODE_TYPES = `import { createServer } from 'node:http'
   express().post('/', handler)
   app.post('/', app.respcast.hook(({ subject }) => ({ reject: subject.trim() })).fastify)
   const routes = answerRoutes(app.respcast, { user: (request: express.Request) => request.get('user'), answer: () => new ReadableStream(), load: () => [], save() {} })
-  createServer(routes.node)
-  express().use('/api/chat', routes.node)
-  app.all('/api/chat*', routes.fastify)
+  createServer(routes.handler)
+  express().use('/api/chat', routes.handler)
+  app.all('/api/chat*', routes.handler.fastify)
   export const token: string = await app.respcast.token('42', async () => ({ channels: ['a'] }))
   for await (const { payload } of app.respcast.consume('a')) payload.trim()`
 

@@ -40,7 +40,7 @@ export async function streamAnswers(
       headers: { user, 'content-type': 'application/json' },
       body: JSON.stringify({ id: 'chat', message }),
     }
-    const response = await routes.fetch(new Request('http://app.test/api/chat', init))
+    const response = await routes.handler(new Request('http://app.test/api/chat', init))
     if (!response.ok) throw new Error(await response.text(), { cause: errors[0] })
     return { isWhole: read(user, await response.json()) }
   }

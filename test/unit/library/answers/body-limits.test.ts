@@ -18,7 +18,7 @@ async function post(body, options = {}) {
   const functions = { user: () => 'ann', answer() {}, load() {}, save() {}, onError() {} }
   const routes = answerRoutes({ history() {}, read() {} }, { ...functions, ...options })
   const headers = { 'content-type': 'application/json' }
-  const response = await routes.fastify({ method: 'POST', headers, body })
+  const response = await routes.handler({ method: 'POST', headers, body })
   return `${response.status} ${await response.text()}`
 }
 
