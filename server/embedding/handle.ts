@@ -2,7 +2,7 @@ import type { AnyChannels, WithChannels } from '../library/channels/types.ts'
 import type { Backend } from '../library/index.ts'
 import type { PublishOptions } from '../../shared/operations/methods.ts'
 import type { PublishHook } from '../../shared/protocol/hook/publish-hook.ts'
-import type { OrTestDouble } from './compat/test-doubles.ts'
+import type { OrTestDouble } from './test-doubles.ts'
 
 /** The publishing methods of `app.respcast`: Pub/Sub from within an application that embeds the server. */
 export interface RespcastHandle {

@@ -5,7 +5,7 @@ import type {
   SecretKeyOptions,
   TokenSettings,
 } from '../../shared/token/mint-types.ts'
-import type { Added } from './compat/added-members.ts'
+import type { Added } from './added-members.ts'
 import type { Handler } from './http/handler.ts'
 
 /** The permissions, lifetime and further claims of a token. */

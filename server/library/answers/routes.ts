@@ -1,7 +1,7 @@
 import { rawOf } from '../raw-backend.ts'
 import type { UIMessage } from 'ai'
 import { checkOptions } from '../checks.ts'
-import type { Added } from '../compat/added-members.ts'
+import type { Added } from '../added-members.ts'
 import { handlerOf, type Handler } from '../http/handler.ts'
 import { headerOf, requestOf, type ServerRequest } from '../http/incoming.ts'
 import { USER_HEADER } from '../../../shared/protocol/expected-user.ts'

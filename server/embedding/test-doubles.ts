@@ -1,6 +1,6 @@
-// Tests pass doubles to `decorate('respcast', ...)`, which takes the type of `app.respcast`. Released ones have only the first methods.
+// Tests pass doubles to `decorate('respcast', ...)`, which takes the type of `app.respcast`. A double needs only the publishing methods.
 
-import type { Added } from '../../library/compat/added-members.ts'
+import type { Added } from '../library/added-members.ts'
 
 /** The type `Methods`, which also accepts a double that has only those of `Handle`. */
 export type OrTestDouble<Methods, Handle> =
