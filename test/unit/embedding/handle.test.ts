@@ -14,7 +14,10 @@ class Double implements RespcastDecorator {
 }
 
 test('test doubles need none of the backend methods', async () => {
-  const handle: RespcastHandle = { publish: async (channel) => channel.length, spublish: () => 1 }
+  const handle: RespcastHandle = {
+    publish: async (channel) => channel.length,
+    spublish: async () => 1,
+  }
   const declared: RespcastDecorator = {
     ...handle,
     onPublish: () => {},
@@ -34,7 +37,11 @@ test('test doubles need none of the backend methods', async () => {
 
 test('the methods are typed, and not optional', async () => {
   const ban = async () => ({ user: 'jwt:42', subject: '42', sessions: 2 })
-  const { respcast } = fastify().decorate('respcast', { publish: () => 1, spublish: () => 1, ban })
+  const { respcast } = fastify().decorate('respcast', {
+    publish: async () => 1,
+    spublish: async () => 1,
+    ban,
+  })
   const { sessions } = await respcast.ban('42', { seconds: 1 })
   expectTypeOf(sessions).toEqualTypeOf<number>()
   expect(sessions).toBe(2)
