@@ -20,11 +20,6 @@ export interface RespcastHandle {
   spublish: (channel: string | Uint8Array, payload: string | Uint8Array) => Promise<number>
 }
 
-// An interface matches index signatures, as in `Record<string, unknown>`, only if it merges with a namespace that has a value.
-export declare namespace RespcastHandle {
-  export const indexable: never
-}
-
 /** The publishing methods of `app.respcast`, with `onPublish` and `position`. */
 export interface RespcastDecorator extends RespcastHandle {
   /**

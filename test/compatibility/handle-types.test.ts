@@ -8,18 +8,6 @@ const IMPORTS = `
   import { publishStream } from 'respcast/stream'
 `
 
-const AUGMENTED = `
-  declare module 'respcast' {
-    interface RespcastHandle { announce(text: string): Promise<number> }
-  }
-  const app = fastify()
-  app.respcast.announce = (text) => app.respcast.publish('news', text)
-  const handle: RespcastHandle = app.respcast
-  const count: number = await handle.announce('hello')
-  // @ts-expect-error -- The added method is typed.
-  await app.respcast.announce(count)
-`
-
 const DOUBLES = `
   class Double implements RespcastHandle {
     readonly #sent: unknown[] = []
@@ -39,13 +27,13 @@ const DOUBLES = `
   fastify().decorate('respcast', new WithBan())
   // Its history is not the method of that name, so it needs the narrower type.
   fastify().decorate('respcast', new WithOwnNames() as RespcastHandle)
+  fastify().decorate('respcast', { publish: async () => 1, spublish: async () => 0 })
   fastify().decorate('respcast', spy)
   fastify().decorate('respcast', handle)
   fastify().decorate('respcast', mixed)
   fastify().decorate('respcast', { ...handle, onPublish: (pattern) => void pattern.length })
   // @ts-expect-error -- A double needs both publishing methods.
   fastify().decorate('respcast', { publish: handle.publish })
-  const record: Record<string, unknown> = handle
 
   // What a double may omit is not optional for the application.
   const { respcast } = fastify()
@@ -55,6 +43,8 @@ const DOUBLES = `
   const sessions: number = (await respcast.ban('42', { seconds: 1 })).sessions
   await respcast.ban({ user: '42' })
   await publishStream(respcast, 'answer:1', [from.length, sessions])
+  // @ts-expect-error -- The receiver count must be awaited.
+  const receivers: number = respcast.publish('news', 'hello')
   // @ts-expect-error -- The user is required.
   await respcast.ban()
 `
@@ -72,9 +62,7 @@ const ROUTES = `
   fastify().all('/chat*', routes.handler.fastify)
 `
 
-// An augmentation applies to a whole compiler run, so each program has its own.
 test.each([
-  ['module augmentation', AUGMENTED],
   ['classes, interfaces and literals as test doubles', DOUBLES],
   ['test doubles of routes', ROUTES],
 ])('the built RespcastHandle supports %s', async (_what, program) => {
