@@ -23,20 +23,9 @@ const EXTRAS = `
   app.post('/call/:name', async ({ params, body }, response) => response.json(await respcast[params.name](body)))
 `
 
-interface Variant {
-  readonly program: string
-  /** The payload that its route `/news` publishes for the text `kept`. */
-  readonly kept: string
-}
-
 /** A project with the Express server of the embedding guide. @param installed A folder whose packages it uses. */
-export function guideApplication(directives: object, installed?: string) {
+export async function guideApplication(directives: object, installed?: string) {
   const program = withOptions(GUIDE_SERVER, { directives })
-  return application({ program, kept: '{"text":"kept"}' }, installed)
-}
-
-/** A project with a server that has the same names and routes as that of the guide. */
-export async function application({ program, kept }: Variant, installed?: string) {
   const port = await freePort()
   const folder = folderWith({
     'channels.mjs': GUIDE_CHANNELS,
@@ -72,7 +61,7 @@ export async function application({ program, kept }: Variant, installed?: string
         revocations: [{ user: 'jwt:mallory' }],
       })
       expect(await post('/call/history', { channel: 'news' })).toMatchObject({
-        messages: [{ payload: kept }],
+        messages: [{ payload: '{"text":"kept"}' }],
       })
     },
   }

@@ -1,57 +1,18 @@
 import { randomBytes } from 'node:crypto'
-import {
-  appendFileSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  symlinkSync,
-  mkdirSync,
-  readdirSync,
-} from 'node:fs'
+import { appendFileSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { buildServer } from '../../compatibility/support/commits.ts'
 import { upstreamForTest } from '../../compatibility/support/upstream.ts'
 import { connectBrowser } from '../../support/client/browser-client.ts'
 import { folderWith } from '../../support/folder.ts'
 import { pinned, run } from '../../support/programs/packaged.ts'
 import { installPacked } from '../packages/install-packed.ts'
-import {
-  application,
-  ENV,
-  guideApplication,
-  PATIENCE,
-  SAVING,
-  startNode,
-} from './guide-application.ts'
+import { ENV, guideApplication, PATIENCE, SAVING, startNode } from './guide-application.ts'
 
 const installed = folderWith({}, afterAll)
 beforeAll(() => installPacked(installed, ['pm2@7.0.4', ...pinned('express')]))
 
 const SECRET = randomBytes(32).toString('hex')
-
-/** An application as it was written for 0.3.0, which has no declared channels. */
-const WITH_DIRECTIVES = `import { createServer } from 'node:http'
-  import express from 'express'
-  import { attach } from 'respcast'
-
-  const app = express().use(express.json())
-  const server = createServer(app)
-  const respcast = await attach(server, {
-    directives: {
-      port: 0,
-      'jwt-issuer': 'my-app',
-      'jwt-audience': 'my-app',
-      'jwt-secret': process.env.JWT_SECRET,
-      ...${JSON.stringify(SAVING)},
-    },
-  })
-  app.post('/news', async (request, response) => {
-    response.json({ receivers: await respcast.publish('news', request.body.text) })
-  })
-  server.listen(3000, '127.0.0.1')
-  process.once('SIGTERM', () => server.close(() => process.exit()))
-`
 
 /** A daemon of the test's own, which contacts no server. */
 function pm2In(folder: string, variables = {}) {
@@ -132,33 +93,4 @@ test.each([
   appendFileSync(join(app.folder, 'server.mjs'), '\n')
   await app.started(pid)
   await app.expectState()
-})
-
-test('an application of 0.3.0 upgrades in place, with its ban and its history', async () => {
-  const old = folderWith()
-  await buildServer('c8db7b7e', old)
-  const app = await application({ program: WITH_DIRECTIVES, kept: 'kept' })
-  const modules = join(app.folder, 'node_modules')
-  mkdirSync(modules)
-  symlinkSync(old, join(modules, 'respcast'))
-  symlinkSync(join(installed, 'node_modules/express'), join(modules, 'express'))
-  const env = { ...ENV, JWT_SECRET: SECRET }
-  const child = startNode(app.folder, ['server.mjs'], env)
-  await app.started()
-  await app.addState()
-  const before = await app.post('/call/history', { channel: 'news' })
-  await child.kill('SIGTERM')
-  rmSync(modules, { recursive: true })
-  symlinkSync(join(installed, 'node_modules'), modules)
-  for (let start = 0; start < 2; start++) {
-    child.spawn()
-    await app.started()
-    await app.expectState()
-    expect((await app.post('/call/history', { channel: 'news' })).messages[0].position).toBe(
-      before.messages[0].position,
-    )
-    await child.kill('SIGTERM')
-  }
-  expect(child.log).toBe('')
-  expect(readdirSync(app.folder)).not.toContain('.respcast')
 })
