@@ -61,7 +61,7 @@ const EXPRESS = `import express from 'express'
   express()
     .post('/hook', respcast.hook(decide))
     .use(express.json())
-    .use('/chat', routesOf(respcast).node)
+    .use('/chat', routesOf(respcast).handler)
     .post('/token', tokenRouteOf(process.env))
     .get('/decided', (request, response) => response.json(decided))
     .get('/burst', async (request, response) => response.json(await burst(process.env)))
