@@ -199,11 +199,6 @@ export function isCutOff(line: string): boolean {
   return line.startsWith('TRYAGAIN this gateway is disconnected from the upstream')
 }
 
-/** Picks the health problems of the upstream, history and presence for 0.4.0, which does not list them apart. */
-export function isUpstreamProblem(text: string): boolean {
-  return /upstream|^history|^presence/.test(text)
-}
-
 /** The reply to a committed revocation that some gateways have not confirmed or stored. */
 export function notReplicated(isDurable: boolean, shortfall: string): `NOREPLICAS ${string}` {
   return `NOREPLICAS ${isDurable ? 'durable' : 'not durable'}, ${shortfall}`

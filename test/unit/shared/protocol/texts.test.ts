@@ -115,8 +115,6 @@ test.each<[read: (line: string) => unknown, line: string, result: unknown]>([
   [texts.isCommandDenied, CHANNEL_DENIED, false],
   [texts.isCutOff, texts.cutOff('logins'), true],
   [texts.isCutOff, 'TRYAGAIN issuer keys are temporarily unavailable', false],
-  [texts.isUpstreamProblem, 'upstream: this gateway is still syncing users and revocations', true],
-  [texts.isUpstreamProblem, 'no keys for issuer default: not loaded yet', false],
   [texts.isNoSuchClient, texts.NO_SUCH_CLIENT_ID, true],
   [lacksPosition, `ERR ${texts.unknownCommandText('xposition')}`, true],
   [lacksPosition, 'ERR unknown command `XPOSITION`, with args beginning with: ', true],
