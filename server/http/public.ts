@@ -8,7 +8,6 @@ import type { WaitingSockets } from '../transport/waiting-sockets.ts'
 import type { MetricsSource } from './admin.ts'
 import { ClientRoutes } from './client-routes/client-routes.ts'
 import type { HttpHost } from './http-host.ts'
-import { answerIdentity, type IdentityHost } from './identity.ts'
 import { exposeAdmin } from './one-port/admin.ts'
 import { servePublicChecks } from './one-port/readiness.ts'
 import { serveOpenApi } from './openapi.ts'
@@ -26,7 +25,7 @@ const OPEN_TO_ALL = {
 
 /** The public listener: the WebSocket, messages over HTTP and their OpenAPI document, the page at `/`, and the client bundle in `/client/`. */
 export async function createPublicApp(
-  core: ReadinessHost & IdentityHost & Omit<HttpHost, 'publish'>,
+  core: ReadinessHost & Omit<HttpHost, 'publish'>,
   keepAlive: KeepAlive,
   waiting: WaitingSockets,
   tls: ServerTls | undefined,
@@ -39,7 +38,6 @@ export async function createPublicApp(
   const app = createHttpServer(core, 'public', waiting, tls, rewriteUrl)
   const entrance = { core, keepAlive, listener: 'public', waiting, tracing } as const
   const clientRoutes = new ClientRoutes(entrance)
-  answerIdentity(app, core)
   serveOpenApi(app)
   await openWebSocketRoute(app, entrance, config.text('ws-path'))
   for (const { routes, path } of groups) await clientRoutes.open(app, routes(entrance, path))
