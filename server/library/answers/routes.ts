@@ -25,7 +25,6 @@ import { Rejection } from './rejection.ts'
 const MAX_BODY_BYTES = 32 * 1_048_576
 const METHODS = ['POST', 'GET', 'DELETE']
 const HEADERS = { 'cache-control': 'no-store', 'x-content-type-options': 'nosniff' }
-const WRONG_MOUNTS = { fetch: 'handler', node: 'handler', fastify: 'handler.fastify' }
 
 /** The type of `app.respcast` allows for test doubles without the other methods. */
 type Publisher = Pick<AnswerBackend, 'publish'> & Partial<Record<keyof AnswerBackend, unknown>>
@@ -82,7 +81,7 @@ export function answerRoutes<Message extends UIMessage = UIMessage, Incoming = R
   }
 
   const handler = handlerOf({ answer, report: (error) => report(options, error) })
-  return rejectingWrongMounts({
+  return {
     handler,
     POST: handler,
     GET: handler,
@@ -90,19 +89,7 @@ export function answerRoutes<Message extends UIMessage = UIMessage, Incoming = R
     async drain() {
       while (running.size > 0) await Promise.all(running)
     },
-  })
-}
-
-/** With an undefined handler, `createServer` would start and never answer. The getters are not enumerable, so a spread works. */
-function rejectingWrongMounts(routes: AnswerRoutes): AnswerRoutes {
-  for (const [wrong, right] of Object.entries(WRONG_MOUNTS)) {
-    Object.defineProperty(routes, wrong, {
-      get() {
-        throw new TypeError(`answerRoutes has no routes.${wrong}: use routes.${right}`)
-      },
-    })
   }
-  return routes
 }
 
 function checked(backend: AnswerBackend, options: AnyOptions): AnyOptions {

@@ -42,7 +42,7 @@ createServer((request, response) => {
   if (request.url === '/hook') hook(request, response)
   else if (request.url === '/token') void sendToken(request, response)
   else if (request.url === '/drain') void answers.drain().then(() => response.end())
-  else answers.node(request, response)
+  else answers.handler(request, response)
 }).listen(Number(httpPort), '127.0.0.1')
 
 createTcpServer((socket) => socket.on('error', () => {}).pipe(socket)).listen(

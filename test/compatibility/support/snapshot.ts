@@ -54,7 +54,7 @@ export function chatsAt(
   })
   const headers = { 'content-type': 'application/json' }
   const request = (method: string, path: string, body?: object) =>
-    routes.fetch(
+    routes.handler(
       new Request(`http://app.example/api/chat${path}`, {
         method,
         headers,
