@@ -143,9 +143,7 @@ export class TokenSessions {
     const session = this.#sessions.get(client)
     if (!session || client.closed) return
     this.#notifyOfRemoval(client)
-    // Clients up to 0.4.0 know only this request to refresh.
-    if (this.#notifyIfOutdated(client, session, waitMs))
-      session.expiring(session.grant.expiresAtMs - this.#parts.clock.wallMs())
+    this.#notifyIfOutdated(client, session, waitMs)
     if (!this.revocations.settling.provisional(session.grant)) return
     const life = this.#lifeOf(session.grant, session)
     session.expiry?.remove()
@@ -163,11 +161,10 @@ export class TokenSessions {
     if (grant && this.revocations.settling.hasRemoval(grant)) tell(client, tokenPushes.removed())
   }
 
-  #notifyIfOutdated(client: Client, session: Session, waitMs?: number): boolean {
-    if (session.isOutdated || !this.revocations.settling.isOutdated(session.grant)) return false
+  #notifyIfOutdated(client: Client, session: Session, waitMs?: number): void {
+    if (session.isOutdated || !this.revocations.settling.isOutdated(session.grant)) return
     session.isOutdated = true
     tell(client, tokenPushes.outdated(waitMs))
-    return true
   }
 
   /** Ends a session. The client keeps its permissions until another identity is set. */

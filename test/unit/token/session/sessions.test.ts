@@ -6,6 +6,7 @@ import { TestCore, type TestClient } from '../../../support/core/test-core.ts'
 import { payload, token, tokenFor } from '../../../support/token/tokens.ts'
 import { payloadOf } from '../../../../server/delivery/segment.ts'
 import { folderWith } from '../../../support/folder.ts'
+import { revocable } from '../revoke/support.ts'
 
 const bulk = (text: string): string => `$${text.length}\r\n${text}\r\n`
 const push = (...items: (string | number)[]): string =>
@@ -441,6 +442,13 @@ describe('A token expires', () => {
     server.clock.advance(HOUR_MS)
     expect(client.client.closed).toBe(true)
   })
+})
+
+test('A recheck calls a token outdated, and not expiring', async () => {
+  const bed = revocable({ 'ws-revocation': 'unsubscribe' })
+  const client = await bed.session({ channels: ['doc:1'] })
+  await bed.token('REVOKE CHANNEL doc:1 BEFORE NOW LIVE PURPOSE RECHECK')
+  expect(client.read().match(/outdated|expiring/g)).toEqual(['outdated'])
 })
 
 describe('Keys that are trusted no longer', () => {
