@@ -131,7 +131,7 @@ describe('client.presence', () => {
   test('asks for a token when it is denied', async () => {
     const { client, tokenOf } = await bed()
     const tokens = [await tokenOf('ann', ['room:2']), await tokenOf('ann')]
-    const ann = await client('ann', { askWhenDenied: true, token: () => tokens.shift() ?? '' })
+    const ann = await client('ann', { appDefaults: true, token: () => tokens.shift() ?? '' })
     await watch(ann).room.ready
     expect(tokens).toEqual([])
   })

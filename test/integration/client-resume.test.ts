@@ -162,15 +162,15 @@ describe.each(['one client', 'shared tabs'])('A later subscriber in %s', (where)
   })
 })
 
-describe('A client with askWhenDenied', () => {
+describe('A client whose tokens follow its channels', () => {
   async function member(options: ConnectOptions = {}) {
     const made = await bed()
     const requests: string[] = []
     const page = (): RespcastClient =>
       made.client({
         ...options,
-        resume: true,
-        askWhenDenied: true,
+        appDefaults: true,
+        codec: 'bytes',
         token: ({ reason, channels }) => {
           requests.push(`${reason} ${channels.length}`)
           return made.server.mint('42', {
@@ -208,7 +208,7 @@ describe('A client with askWhenDenied', () => {
     const { server } = await bed()
     const requests: number[] = []
     const client = connect(server.wsUrl, {
-      askWhenDenied: true,
+      appDefaults: true,
       token: ({ channels }) => {
         requests.push(channels.length)
         return server.mint('42', { channels: [...channels], presence: [...channels] })

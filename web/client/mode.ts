@@ -8,6 +8,8 @@ export interface Mode {
   readonly keepsDenied?: boolean
   /** Tokens follow the page's channels: a denied subscription or publish gets a new one, and a failed renewal keeps the old one. */
   readonly renewsForChannels?: boolean
+  /** A new token restarts a login that is in flight, whose token may lack channels. */
+  readonly restartsForToken?: boolean
   /** Also asks before the first publish to a channel, and after an outage. An identity provider would only grant the same again. */
   readonly asksAhead?: boolean
   /** The same token again makes a denial final: it comes from a cache. A route's next one would be newer. */

@@ -1,6 +1,5 @@
 import { boundTo, checkNumbers } from '../../shared/base/options.ts'
 import type { AnyCodec, CodecName } from './codec.ts'
-import { AskWhenDenied } from './compat/ask-when-denied.ts'
 import { FollowChannels } from './connection/follow-channels.ts'
 import { isJwt, routeProvider } from './connection/token-route.ts'
 import type { TokenCredentials, TokenHeaders, TokenProvider } from './connection/token-provider.ts'
@@ -100,12 +99,6 @@ export interface CommonOptions {
   readonly resume?: boolean
   /** Every `publish` is queued while offline and resent after a failure, and is delivered once. Default false. */
   readonly retry?: boolean
-  /**
-   * Calls the `token` function when a channel is denied, and retries the channel with the new token. Default false.
-   *
-   * @deprecated Use `authorize`, with a `tokenRoute` for declared channels. It also takes a function.
-   */
-  readonly askWhenDenied?: boolean
   /** Stays `idle` until the first subscription or `client.connect()`. Safe to create while a server renders. */
   readonly lazy?: boolean
   /** Logs states, commands and replies, without credentials or payloads: to the console, or to a function. Loads `debug.js`. */
@@ -190,15 +183,15 @@ export function settingsOf(options: ConnectOptions & OwnerOptions): Settings {
   const authorize = authorizerOf(options)
   const token = authorize ?? boundTo(options, options.token)
   const isApp = hasAppDefaults(options)
-  const askWhenDenied = isApp || options.askWhenDenied
-  const canRenew = typeof token === 'function'
+  const renewsForChannels = isApp && typeof token === 'function'
   const owner = options[OWNER]
   // Each is read by name, because a spread skips inherited options, such as the getters of a class.
   return {
     token,
     isUrlBase: isApp,
     keepsDenied: isApp,
-    renewsForChannels: isApp && canRenew,
+    renewsForChannels,
+    restartsForToken: isApp,
     asksAhead: authorize !== undefined,
     acceptsRepeat: isApp && !authorize,
     stopsWhenSignedOut: authorize !== undefined,
@@ -214,8 +207,7 @@ export function settingsOf(options: ConnectOptions & OwnerOptions): Settings {
     codec: options.codec ?? (isApp ? 'json' : undefined),
     resume: options.resume ?? isApp,
     retry: options.retry,
-    askWhenDenied,
-    Policy: askWhenDenied && canRenew ? (isApp ? FollowChannels : AskWhenDenied) : undefined,
+    Policy: renewsForChannels ? FollowChannels : undefined,
     Rooms,
     Sender,
     lazy: options.lazy,
@@ -239,11 +231,13 @@ export function hasAppDefaults(
 }
 
 /** @throws {TypeError} */
-export function checkAuthorize({
-  authorize,
-  token,
-  login,
-}: Pick<ConnectOptions, 'authorize' | 'token' | 'login'>): void {
+export function checkAuthorize(
+  options: Pick<ConnectOptions, 'authorize' | 'token' | 'login'>,
+): void {
+  const { authorize, token, login } = options
+  // Ignoring it would leave a denied channel without a new token, and show no cause.
+  if ('askWhenDenied' in options && options.askWhenDenied !== undefined)
+    throw new TypeError('askWhenDenied is not an option: use authorize instead of token')
   if (authorize === undefined) return
   if (token !== undefined || login)
     throw new TypeError('authorize takes the place of token and login')

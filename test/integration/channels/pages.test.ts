@@ -97,7 +97,7 @@ describe('recheck', () => {
 describe('a temporary failure is no denial:', () => {
   test.each([
     ['authorize', (token) => ({ authorize: token })],
-    ['askWhenDenied', (token) => ({ authorize: undefined, token, askWhenDenied: true })],
+    ['appDefaults', (token) => ({ authorize: undefined, token, appDefaults: true })],
   ])('a 502 of the route, with %s', async (_name, optionsOf) => {
     const { page, respcast } = await start()
     let failures = 0

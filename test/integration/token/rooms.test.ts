@@ -23,9 +23,8 @@ test.each(['close', 'unsubscribe'])(
     const memberships = new Set(ROOMS)
     const requests: { reason: string; channels: readonly string[]; token: string }[] = []
     const client = connectBrowser(server.wsUrl, {
-      askWhenDenied: true,
-      resume: true,
-      token: async ({ reason, channels }) => {
+      codec: 'bytes',
+      authorize: async ({ reason, channels }) => {
         const issuedAtMs = Date.now()
         const granted = channels.filter((room) => memberships.has(room))
         const token = await minter.mint({ sub: '42', channels: granted, issuedAtMs })

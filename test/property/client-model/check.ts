@@ -108,11 +108,7 @@ function looping({ pages, time }) {
 async function wrongDelivery(world) {
   const live = new Set(world.readers.filter(({ isLive }) => isLive))
   const online = world.pages.filter(
-    // `askWhenDenied` asks only for subscriptions.
-    (page) =>
-      userOf(world, page) &&
-      page.mode.source !== 'channels' &&
-      page.client.state.status === 'online',
+    (page) => userOf(world, page) && page.client.state.status === 'online',
   )
   for (const channel of world.channels) world.publish(channel, 1)
   const sent = online.map((page) => world.send(page, FORMS[0], true))

@@ -88,14 +88,9 @@ export class Page {
 
   #connect() {
     const { setup, mode, user } = this
-    const token = {
-      function: ({ signal }) => this.#token({ signal }),
-      channels: ({ signal, channels }) =>
-        this.#token({ signal, body: JSON.stringify({ channels }) }),
-    }[mode.source]
+    const token = mode.source === 'function' ? ({ signal }) => this.#token({ signal }) : undefined
     const options = {
       ...(mode.source === 'route' ? { authorize: '/token' } : { token }),
-      askWhenDenied: mode.askWhenDenied,
       appDefaults: mode.appDefaults,
       lazy: mode.source === 'fixed',
       codec: 'json',
@@ -142,9 +137,7 @@ export class Page {
     const { user } = this.browser
     await sleep(site.delayMs())
     const answer = async () => {
-      // A function that posts only the channels would be another guest each time.
-      if (body && (user || this.mode.source === 'route'))
-        return site.post(user, JSON.parse(body), signal)
+      if (body) return site.post(user, JSON.parse(body), signal)
       return user ? { status: 200, text: await this.#world.mint(user) } : { status: 401 }
     }
     const response = (await site.intercept()) ?? (await answer())

@@ -224,11 +224,10 @@ export class Session {
   }
 
   async #fetch(request: Parameters<TokenProvider>[0]): Promise<string> {
-    const { authorize, token = authorize ?? '', askWhenDenied } = this.#options
+    const { authorize, token = authorize ?? '' } = this.#options
     if (typeof token === 'function') return token(request)
-    const { signal, channels } = request
     if (hasAppDefaults(this.#options)) return authorizeAt(token, request, this.#options)
-    return fetchToken(token, signal, askWhenDenied ? { channels } : undefined, this.#options)
+    return fetchToken(token, request.signal, undefined, this.#options)
   }
 
   #admits(accepted: string): boolean {

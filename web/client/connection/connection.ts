@@ -243,7 +243,7 @@ export class Connection {
   #isOvertaken(token: string): boolean {
     if (this.isStopped || this.#isWaiting || this.#token === undefined) return false
     return (
-      this.#isOfOther(token) || (Boolean(this.#settings.askWhenDenied) && this.#token !== token)
+      this.#isOfOther(token) || (Boolean(this.#settings.restartsForToken) && this.#token !== token)
     )
   }
 
@@ -295,7 +295,7 @@ export class Connection {
     this.#isInBackground = inBackground
     if (!inBackground) this.#enter({ status: 'connecting' })
     // Lets the subscriptions that directly follow `connect` join the first token request.
-    if (this.#settings.askWhenDenied) await Promise.resolve()
+    if (this.#settings.renewsForChannels) await Promise.resolve()
     if (epoch !== this.#epoch) return
     const environment = this.#environment
     let token: string | undefined

@@ -6,8 +6,8 @@ import type { TokenRequestBody } from '../../../shared/token/status.ts'
  * - `initial`: there was none yet.
  * - `expiring`, `expired`: the one in use ends soon, or has ended.
  * - `refused`: the server did not accept the last one.
- * - `revoked`: the last one was revoked.
- * - `denied`: a channel was denied, and the client has `authorize`, `appDefaults` or `askWhenDenied`.
+ * - `revoked`: the last one was revoked, or a recheck has taken a channel from it.
+ * - `denied`: a channel was denied, and the client has `authorize` or `appDefaults`.
  * - `requested`: the application called `refreshToken()`.
  */
 export type TokenReason =

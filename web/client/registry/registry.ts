@@ -362,11 +362,10 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> im
     // Each token is requested for the names that stay, so a later one can grant them.
     const isUndecided =
       (prefix === 'NOPERM' || prefix === TOO_MANY) &&
-      ((mode.keepsDenied && entry.kind !== 'pattern') ||
-        entry.policy?.tokens.answer.channels.has(entry.name) === true)
-    const stays = ({ wasReady, isAwaited: throws, isBinding }: Held): boolean =>
-      wasReady ||
-      (!throws && (revocation !== undefined || (isUndecided && (mode.keepsDenied || isBinding))))
+      mode.keepsDenied === true &&
+      entry.kind !== 'pattern'
+    const stays = ({ wasReady, isAwaited: throws }: Held): boolean =>
+      wasReady || (!throws && (revocation !== undefined || isUndecided))
     const message = detail ? `${text}: ${detail}` : text
     const denial = { ...this.denialOf(entry, prefix, message), ...(reason && { reason }) }
     const error = new DeniedError('ERR_DENIED', `${denial.name}: ${message}`, prefix)
@@ -544,9 +543,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> im
     this.#deadlines.delete('lost')
     // A recheck or another token has ended it, and only the route can say why.
     const unexplained = this.#in('lost').filter(
-      (entry) =>
-        access.policy?.isOutdated ||
-        (!entry.reason && (mode.keepsDenied || entry.policy?.obstacleOf(entry))),
+      (entry) => access.policy?.isOutdated || (!entry.reason && mode.keepsDenied),
     )
     if (unexplained.length > 0) void this.askAll(unexplained)
     for (const entry of this.#in('lost'))

@@ -12,6 +12,12 @@ function untyped(options: object): ConnectOptions {
   return options
 }
 
+test.each([true, false])('askWhenDenied: %s is rejected in favor of authorize', (askWhenDenied) => {
+  expect(() => settingsOf(untyped({ token: () => 'a.b.c', askWhenDenied }))).toThrow(
+    new TypeError('askWhenDenied is not an option: use authorize instead of token'),
+  )
+})
+
 describe('times', () => {
   test.each(TIMES)('%s takes a number or a numeric string; null selects the default', (name) => {
     expect(settingsOf({ [name]: Infinity })[name]).toBe(Infinity)

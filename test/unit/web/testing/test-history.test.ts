@@ -61,7 +61,7 @@ test('A store starts in the history, and continues without a gap when it is show
 test('Denied stores do not make each other ask for tokens', async () => {
   const reasons: string[] = []
   const { server, client } = bed({
-    askWhenDenied: true,
+    appDefaults: true,
     token: ({ reason }) => `t${reasons.push(reason)}`,
   })
   server.deny('room:*')

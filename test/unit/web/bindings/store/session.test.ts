@@ -28,6 +28,7 @@ test.each<[object, string]>([
   [{ user: true }, 'user.id'],
   [{ user: 'ann', authorize: tokenOf('ann') }, 'must be a route'],
   [{ user: 'ann', authorize: '/a', token: '/b' }, 'takes the place of token'],
+  [{ user: 'ann', token: '/b', askWhenDenied: true }, 'use authorize'],
   [{ user: 'ann', token: tokenOf('ann') }, 'must be a route'],
   [{ user: 'ann', token: Promise.resolve('') }, 'must be a route'],
 ])('rejects the options %j', (options, text) => {

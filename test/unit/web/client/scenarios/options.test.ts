@@ -13,7 +13,6 @@ test.each([inherited, Object.create])('connect reads inherited options (%#)', (i
     lazy: true,
     resume: true,
     retry: true,
-    askWhenDenied: true,
     debug: true,
     transports: ['sse'],
     tabsWorker: '/worker.js',

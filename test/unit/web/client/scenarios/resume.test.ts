@@ -74,19 +74,22 @@ describe('a subscription that resumes', () => {
   })
 })
 
-describe('askWhenDenied', () => {
+describe('a token function with appDefaults', () => {
   const NOPERM = '-NOPERM No permissions to access a channel\r\n'
 
   async function asking(answer = (): string => 'new') {
     const requests: (readonly string[])[] = []
     const made = await online({
-      askWhenDenied: true,
+      appDefaults: true,
+      resume: false,
       token: ({ reason, channels }) => {
         if (reason === 'initial') return 'old'
         requests.push(channels)
         return answer()
       },
     })
+    made.server.socket.commands()
+    made.server.socket.receive('+PONG\r\n')
     return { ...made, requests }
   }
 
