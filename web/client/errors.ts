@@ -79,20 +79,16 @@ export class SetupError extends RespcastError {
 /** The server answered a command with an error (`ERR_REPLY`). */
 export class ReplyError extends RespcastError {
   override readonly name = 'ReplyError'
+}
 
-  /**
-   * True for an error such as `TRYAGAIN`: the same command may succeed later.
-   *
-   * @deprecated Use `retry`, which every error has, and which is false if a repeat could publish twice.
-   */
-  get isTemporary(): boolean {
-    return isTemporaryError(this.message)
-  }
+/** Reports whether the server replied with an error such as `TRYAGAIN`. Unlike `retry`, this includes an unknown outcome. */
+export function isTemporary(error: RespcastError): boolean {
+  return error instanceof ReplyError && isTemporaryError(error.message)
 }
 
 /** Reports whether an error may mean that an older server lacks a command or an option. */
 export function mayBeUnsupported(error: unknown): boolean {
-  return error instanceof ReplyError && error.prefix === 'ERR' && !error.isTemporary
+  return error instanceof ReplyError && error.prefix === 'ERR' && !isTemporary(error)
 }
 
 /** A subscription, or the client as a whole, was refused (`ERR_DENIED`). */

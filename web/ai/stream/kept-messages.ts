@@ -137,6 +137,7 @@ async function hasNewest(
     return !newest || comparePositions(newest.position, subscription.position ?? '0') <= 0
   } catch (error) {
     // A permanent error, as for a role without XREVRANGE, still shows that the server is there.
-    return (error as Partial<ReplyError>).isTemporary === false
+    const { code, retry } = error as Partial<ReplyError>
+    return code === 'ERR_REPLY' && !retry
   }
 }

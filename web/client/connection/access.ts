@@ -5,7 +5,7 @@ import { deferred, type Deferred } from '../deferred.ts'
 import { elapsedMs } from '../elapsed.ts'
 import type { Emitter } from '../emitter.ts'
 import type { ClientTimer, Environment } from '../environment.ts'
-import { ReplyError, SignedOutError } from '../errors.ts'
+import { isTemporary, ReplyError, SignedOutError } from '../errors.ts'
 import type { Mode } from '../mode.ts'
 import type { Demand, Demands } from './demand.ts'
 import type { FollowChannels } from './follow-channels.ts'
@@ -271,7 +271,7 @@ export class Access {
       if (isCurrent()) this.#reportError(error)
       if (isSignOut(error)) backoffMs = Infinity
       // After a temporary error, the token may be good.
-      if (error instanceof ReplyError && !error.isTemporary) refresh.reason = 'refused'
+      if (error instanceof ReplyError && !isTemporary(error)) refresh.reason = 'refused'
     }
     const { answer, isOutdated, keepMs, pacing } = tokens
     if (!isCurrent()) return

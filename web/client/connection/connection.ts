@@ -9,7 +9,7 @@ import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { fitsSubprotocol, offerSubprotocols } from '../../../shared/protocol/subprotocol.ts'
 import type { ClientTimer, Environment, OpenSocket, Trace } from '../environment.ts'
 import type { Emitter } from '../emitter.ts'
-import { ReplyError, SignedOutError } from '../errors.ts'
+import { isTemporary, ReplyError, SignedOutError } from '../errors.ts'
 import { Link } from './link.ts'
 import type { Settings } from '../options.ts'
 import { Access } from './access.ts'
@@ -403,10 +403,11 @@ export class Connection {
   }
 
   /** User and password were rejected. Unless the error is temporary, they would be again. */
-  #refused({ message, prefix, isTemporary }: ReplyError): void {
+  #refused(error: ReplyError): void {
+    const { message, prefix } = error
     this.#link?.drop(1000, '')
     this.#lost()
-    if (isTemporary) return this.#wait({ ...ownCause('unavailable', message), prefix })
+    if (isTemporary(error)) return this.#wait({ ...ownCause('unavailable', message), prefix })
     const name = prefix === 'WRONGPASS' ? 'wrong-password' : 'login-refused'
     this.#deny({ ...ownCause(name, message), prefix })
   }

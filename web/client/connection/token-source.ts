@@ -1,6 +1,6 @@
 import { claimsOf } from '../../../shared/token/decode.ts'
 import type { ClientClock, TabValue } from '../environment.ts'
-import { ReplyError, SignedOutError } from '../errors.ts'
+import { isTemporary, ReplyError, SignedOutError } from '../errors.ts'
 import type { Mode } from '../mode.ts'
 import { replyError } from './link.ts'
 import { decisionsOf, TokenAnswer, type Decisions, type TokenRequest } from './token-answer.ts'
@@ -169,7 +169,7 @@ export class TokenSource {
     try {
       await logIn(token)
     } catch (error) {
-      const isRejected = error instanceof ReplyError && !error.isTemporary
+      const isRejected = error instanceof ReplyError && !isTemporary(error)
       // The server could not validate it, and the old one is about to end.
       if (!isRejected && reason !== 'requested' && reason !== 'denied') throw error
       if (this.#parts.mode.renewsForChannels && isRejected) {

@@ -3,7 +3,13 @@ import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { bytesOf, warnIfPattern } from '../arguments.ts'
 import type { Link } from '../connection/link.ts'
 import { deniedLine, isPresenceUngranted, NO_PRESENCE_GRANT } from '../denial-text.ts'
-import { ClosedError, ConnectionError, mayBeUnsupported, ReplyError } from '../errors.ts'
+import {
+  ClosedError,
+  ConnectionError,
+  isTemporary,
+  mayBeUnsupported,
+  ReplyError,
+} from '../errors.ts'
 import type { DeniedError, RespcastError } from '../errors.ts'
 import { isHeld, type Entry } from '../registry/phases.ts'
 import { Registry, type RegistryParts } from '../registry/registry.ts'
@@ -177,7 +183,7 @@ export class Rooms extends Registry<Room, Watched> {
     } catch (error) {
       // The subscription has ended meanwhile, and the next one sends the state again.
       if (link !== this.link || entry.own !== own || isNotMember(error)) return
-      own.isDue = error instanceof ReplyError && error.isTemporary
+      own.isDue = error instanceof ReplyError && isTemporary(error)
       if (own.isDue) return this.retryLater([])
       entry.own = undefined
       this.parts.events.report(error)

@@ -5,7 +5,13 @@ import { inTime, type CallOptions } from '../call-options.ts'
 import type { Link } from '../connection/link.ts'
 import { elapsedMs } from '../elapsed.ts'
 import type { ClientClock, ClientTimer } from '../environment.ts'
-import { ConnectionError, OverflowError, ReplyError, type RespcastError } from '../errors.ts'
+import {
+  ConnectionError,
+  isTemporary,
+  OverflowError,
+  ReplyError,
+  type RespcastError,
+} from '../errors.ts'
 
 /** The public limits for each second. They also apply where the server has none, so that development predicts production. */
 const MAX_MESSAGES = PUBLIC_PUBLISH_RATE
@@ -142,7 +148,7 @@ export class LatestQueue {
       message.resolve(await this.#send(message.channel, message.payload))
       this.#measured(this.#nowMs - sentMs)
     } catch (error) {
-      if (error instanceof ReplyError ? error.isTemporary : error instanceof ConnectionError) {
+      if (error instanceof ReplyError ? isTemporary(error) : error instanceof ConnectionError) {
         message.isInFlight = message.isUrgent = false
         if (this.#newest.get(message.key) !== message) message.resolve(0)
         this.#pause(error instanceof ReplyError ? RETRY_MS : BURST_MS)

@@ -11,6 +11,7 @@ import type { ClientTimer, Environment } from '../environment.ts'
 import {
   ClosedError,
   ConnectionError,
+  isTemporary,
   OverflowError,
   ReplyError,
   RespcastError,
@@ -251,7 +252,7 @@ export class Outbox {
     this.#flights.add(flight)
     const error = await message.token
     message.token = undefined
-    if (error?.isTemporary) {
+    if (error && isTemporary(error)) {
       for (const one of this.#messages) one.token = undefined
       message.failure = error
       this.#failed(flight, error)
@@ -300,7 +301,7 @@ export class Outbox {
     if (message && error.prefix === SKIPPED) return skipped(message)
     const isReply = error instanceof ReplyError
     const isUnknown = !isReply || isUnknownOutcome(error.message)
-    const isPermanent = isReply && !isUnknown && !error.isTemporary
+    const isPermanent = isReply && !isUnknown && !isTemporary(error)
     if (message) {
       message.failure = error
       // The next attempt waits for that token.

@@ -10,7 +10,14 @@ import { deferred } from '../deferred.ts'
 import { elapsedMs } from '../elapsed.ts'
 import type { Emitter } from '../emitter.ts'
 import type { ClientTimer, Environment } from '../environment.ts'
-import { ClosedError, ConnectionError, DeniedError, ReplyError, RespcastError } from '../errors.ts'
+import {
+  ClosedError,
+  ConnectionError,
+  DeniedError,
+  isTemporary,
+  ReplyError,
+  RespcastError,
+} from '../errors.ts'
 import type { Mode } from '../mode.ts'
 import { COMMANDS } from '../subscription/pushes.ts'
 import type { Cause, Denial, SubscriptionKind } from '../types.ts'
@@ -509,7 +516,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> im
       }
       const wanted = batch.filter(isAwaited)
       if (isSkipped) for (const each of this.batchesOf(wanted)) void this.ask(each)
-      else if (error instanceof ReplyError && error.isTemporary) await this.#paused(batch, error)
+      else if (error instanceof ReplyError && isTemporary(error)) await this.#paused(batch, error)
       else if (error.prefix === 'NOPERM' && answer !== first.policy?.tokens.answer) {
         // The denial may be that of the earlier token.
         for (const entry of wanted) this.reset(entry)
@@ -560,7 +567,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> im
 
   /** Handles a name for which there is no token. */
   #withhold(entry: Name, obstacle: ReplyError): void {
-    if (obstacle.isTemporary) {
+    if (isTemporary(obstacle)) {
       this.move(entry, 'blocked')
       entry.askedMs ||= this.nowMs
       this.pause(entry, obstacle)

@@ -1,6 +1,6 @@
 import { formatPosition, parsePosition } from '../../../shared/protocol/position.ts'
 import type { Position } from '../../../shared/protocol/position.ts'
-import { ConnectionError, mayBeUnsupported, ReplyError } from '../errors.ts'
+import { ConnectionError, isTemporary, mayBeUnsupported, ReplyError } from '../errors.ts'
 import type { RecordedMessage } from '../types.ts'
 import { isAfter, justBefore } from './cursor.ts'
 import type { Cursor } from './cursor.ts'
@@ -138,7 +138,7 @@ function last(...steps: Step[]): Part {
 }
 
 function rethrowIfPassing(error: unknown): undefined {
-  if (error instanceof ConnectionError || (error instanceof ReplyError && error.isTemporary))
+  if (error instanceof ConnectionError || (error instanceof ReplyError && isTemporary(error)))
     throw error
 }
 

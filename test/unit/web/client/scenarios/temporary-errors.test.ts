@@ -174,7 +174,7 @@ describe.each(TEMPORARY)('%s', (line) => {
     const calls = [client.publish('a', 'x'), client.authenticate('d.e.f'), client.publish('b', 'x')]
     server.socket.receive(`-${line}\r\n-${line}\r\n-NOPERM no\r\n`)
     expect(await Promise.allSettled(calls)).toMatchObject(
-      [true, true, false].map((isTemporary) => ({ reason: { code: 'ERR_REPLY', isTemporary } })),
+      [true, true, false].map((retry) => ({ reason: { code: 'ERR_REPLY', retry } })),
     )
   })
 })
