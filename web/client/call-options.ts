@@ -1,5 +1,4 @@
 import { inTime as waitFor } from '../../shared/base/in-time.ts'
-import { checkNumbers } from '../../shared/base/options.ts'
 import type { ClientClock } from './environment.ts'
 import { ConnectionError } from './errors.ts'
 
@@ -20,11 +19,6 @@ export function isCallOptions(value: unknown): value is CallOptions {
     value.constructor !== Object ||
     Object.keys(value).every((key) => key === 'signal' || key === 'timeoutMs')
   )
-}
-
-/** Validates `timeoutMs`. NaN, as from an unset variable, means no limit. @throws {TypeError} */
-export function checkTimeout(options: CallOptions | undefined): void {
-  if (!Number.isNaN(options?.timeoutMs)) checkNumbers(options, 'timeoutMs')
 }
 
 /**

@@ -2,18 +2,18 @@ import { UNKNOWN_OUTCOME } from '../../shared/protocol/error-cause.ts'
 import { byteString } from '../../shared/base/bytes.ts'
 import type { NameHint } from '../../shared/protocol/channel-types.ts'
 import type { EmitArguments, EventsIn } from '../../shared/protocol/named-events.ts'
-import { checkNumbers } from '../../shared/base/options.ts'
 import type { RespValue } from '../../shared/protocol/resp/types.ts'
 import { argumentOf, bytesOf, warnIfPattern } from './arguments.ts'
 import { bindMembers } from './bind-members.ts'
 import type { DataIn, NameIn, PatternDataIn, Publishable, SentIn } from './channels.ts'
 import type { AnyCodec, CodecName, DataOf } from './codec.ts'
-import { checkTimeout, inTime, isCallOptions } from './call-options.ts'
+import { inTime, isCallOptions } from './call-options.ts'
 import type { CallOptions } from './call-options.ts'
 import { Connection, ownCause } from './connection/connection.ts'
 import { Emitter } from './emitter.ts'
 import type { Environment } from './environment.ts'
 import { ClosedError, ConnectionError, DeniedError, RespcastError, SetupError } from './errors.ts'
+import { checkNumbers } from './number-options.ts'
 import type { Settings } from './options.ts'
 import type { Rooms } from './presence/rooms.ts'
 import type { PresenceOptions, PresenceRoom } from './presence/types.ts'
@@ -475,7 +475,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     options: CallOptions = {},
     isWrite = false,
   ): Promise<RespValue> {
-    checkTimeout(options)
+    checkNumbers(options, 'timeoutMs')
     const { signal, timeoutMs } = options
     // React Native has no `throwIfAborted`.
     if (signal?.aborted) throw signal.reason

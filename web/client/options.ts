@@ -1,9 +1,10 @@
-import { boundTo, checkNumbers } from '../../shared/base/options.ts'
+import { boundTo } from '../../shared/base/options.ts'
 import type { AnyCodec, CodecName } from './codec.ts'
 import { FollowChannels } from './connection/follow-channels.ts'
 import { isJwt, routeProvider } from './connection/token-route.ts'
 import type { TokenCredentials, TokenHeaders, TokenProvider } from './connection/token-provider.ts'
 import type { Mode } from './mode.ts'
+import { checkNumbers, numberError } from './number-options.ts'
 import { OWNER } from './owner.ts'
 import type { Owner, OwnerOptions } from './owner.ts'
 import { Rooms } from './presence/rooms.ts'
@@ -253,15 +254,15 @@ function authorizerOf(options: ConnectOptions): TokenProvider | undefined {
   return typeof authorize === 'string' ? routeProvider(authorize, options) : authorize
 }
 
-/** Reads a time. JavaScript callers may pass a numeric string, or the NaN of an unset variable, which turns the heartbeat off. */
+/** Reads a time: callers may be plain JavaScript. */
 function timeOf(options: ConnectOptions, name: keyof typeof DEFAULT_TIMES): number {
-  const value: unknown = options[name] ?? DEFAULT_TIMES[name]
-  if (name === 'heartbeatMs' && Number.isNaN(value)) return Infinity
-  const ms = Number(value)
-  // A negative heartbeat works like 0.
-  if (name === 'heartbeatMs' && ms < 0) return 0
-  if (name === 'replyTimeoutMs' ? ms > 0 : ms >= 0) return ms
-  throw new TypeError(`${name} must be a positive number of milliseconds`)
+  const ms: unknown = options[name] ?? DEFAULT_TIMES[name]
+  if (typeof ms === 'number') {
+    // A negative heartbeat works like 0.
+    if (name === 'heartbeatMs' && ms < 0) return 0
+    if (name === 'replyTimeoutMs' ? ms > 0 : ms >= 0) return ms
+  }
+  throw numberError(name, 'a positive number of milliseconds', ms)
 }
 
 /** Callers may be plain JavaScript. */

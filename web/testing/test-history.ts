@@ -12,7 +12,8 @@ import {
 import type { Bound, Kept } from '../../shared/protocol/range-bound.ts'
 import { INVALID_ID } from '../client/imitation/commands.ts'
 import type { Cursor } from '../client/subscription/cursor.ts'
-import { checkNumbers, optionNames } from '../../shared/base/options.ts'
+import { checkNumbers } from '../client/number-options.ts'
+import { optionNames } from '../../shared/base/options.ts'
 
 /** A history rule of a `TestServer`. */
 export interface TestHistoryRule {

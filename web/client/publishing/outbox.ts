@@ -115,7 +115,7 @@ export class Outbox {
         message.settle(Object.assign(error, { cause: signal?.reason as unknown }))
         this.advance()
       }
-      const limitMs = this.#nowMs + limitOf(timeoutMs)
+      const limitMs = this.#nowMs + timeoutMs
       const message: Outgoing = {
         id: randomId(() => this.#environment.random()),
         channel,
@@ -334,10 +334,4 @@ function skipped(message: Outgoing): void {
   if (message.failure) return
   message.firstSentMs = undefined
   message.deadlineMs = message.limitMs
-}
-
-/** JavaScript callers may pass a numeric string, or NaN for no limit. */
-function limitOf(timeoutMs: number | string): number {
-  const ms = Number(timeoutMs)
-  return Number.isNaN(ms) ? Infinity : ms
 }

@@ -4,12 +4,13 @@ import { eventNameProblem } from '../../../shared/protocol/named-events.ts'
 import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { reportUnawaited } from '../../../shared/base/unawaited.ts'
 import { bytesOf, payloadOf } from '../arguments.ts'
-import { checkTimeout, inTime, type CallOptions } from '../call-options.ts'
+import { inTime, type CallOptions } from '../call-options.ts'
 import { codecOf } from '../codec.ts'
 import type { Access } from '../connection/access.ts'
 import type { Link } from '../connection/link.ts'
 import type { Environment } from '../environment.ts'
 import { ClosedError, ReplyError, type RespcastError } from '../errors.ts'
+import { checkNumbers } from '../number-options.ts'
 import type { Mode } from '../mode.ts'
 import type { DecoderHost } from '../subscription/decoder.ts'
 import { eventIn } from '../subscription/named.ts'
@@ -150,7 +151,7 @@ export class Sender {
   ): Promise<number> {
     const name = bytesOf(channel, 'A channel')
     const payload = encode(name)
-    checkTimeout(options)
+    checkNumbers(options, 'timeoutMs')
     if (!options?.latest) {
       this.#latest.precede(name, payload)
       if (!(options?.retry ?? this.#settings.retry ?? event))

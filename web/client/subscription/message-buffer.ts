@@ -1,6 +1,6 @@
-import { checkNumbers } from '../../../shared/base/options.ts'
 import type { Position } from '../../../shared/protocol/position.ts'
 import type { RespcastError } from '../errors.ts'
+import { checkNumbers } from '../number-options.ts'
 import type { Message } from '../types.ts'
 
 /**

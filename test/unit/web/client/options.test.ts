@@ -19,21 +19,26 @@ test.each([true, false])('askWhenDenied: %s is rejected in favor of authorize', 
 })
 
 describe('times', () => {
-  test.each(TIMES)('%s takes a number or a numeric string; null selects the default', (name) => {
+  test.each(TIMES)('%s takes a number; null selects the default', (name) => {
     expect(settingsOf({ [name]: Infinity })[name]).toBe(Infinity)
-    expect(settingsOf(untyped({ [name]: '5' }))[name]).toBe(5)
     expect(settingsOf(untyped({ [name]: null }))[name]).toBe(settingsOf({})[name])
   })
 
-  test.each(TIMES)('%s rejects a value that is not numeric', (name) => {
-    for (const value of ['soon', {}]) {
+  test.each(TIMES)('%s rejects a numeric string', (name) => {
+    expect(() => settingsOf(untyped({ [name]: '5' }))).toThrow(
+      new TypeError(`${name} must be a positive number of milliseconds, not a string`),
+    )
+  })
+
+  test.each(TIMES)('%s rejects a value that is not a number', (name) => {
+    for (const value of [Number.NaN, true, {}]) {
       expect(() => settingsOf(untyped({ [name]: value }))).toThrow(
         new TypeError(`${name} must be a positive number of milliseconds`),
       )
     }
   })
 
-  test.each([0, -1, Number.NaN])('replyTimeoutMs rejects %d', (replyTimeoutMs) => {
+  test.each([0, -1])('replyTimeoutMs rejects %d', (replyTimeoutMs) => {
     expect(() => settingsOf({ replyTimeoutMs })).toThrow(
       new TypeError('replyTimeoutMs must be a positive number of milliseconds'),
     )
@@ -43,9 +48,9 @@ describe('times', () => {
     expect(settingsOf({ [name]: 0 })[name]).toBe(0)
   })
 
-  test.each([0, -1, '0'])('heartbeatMs %j probes every ten seconds', async (heartbeatMs) => {
+  test.each([0, -1])('heartbeatMs %j probes every ten seconds', async (heartbeatMs) => {
     const server = new FakeServer()
-    server.client(untyped({ token: 'a.b.c', heartbeatMs }))
+    server.client({ token: 'a.b.c', heartbeatMs })
     await server.online()
     for (let round = 0; round < 2; round++) {
       await server.pass(9999)
@@ -57,9 +62,9 @@ describe('times', () => {
     }
   })
 
-  test('heartbeatMs NaN never probes', async () => {
+  test('heartbeatMs Infinity never probes', async () => {
     const server = new FakeServer()
-    server.client({ token: 'a.b.c', heartbeatMs: Number.NaN })
+    server.client({ token: 'a.b.c', heartbeatMs: Infinity })
     await server.online()
     await server.pass(60_000)
     expect(server.socket.commands()).toEqual([])

@@ -77,17 +77,12 @@ test.each(NUMBERS)('%s names an invalid number in %j', async (_, names, use) => 
   const bed = streamBed()
   await bed.client.connect()
   for (const name of names) {
-    const [valid, invalid] = [
-      [60_000, '60000', undefined],
-      [-5, -Infinity, 'soon'],
-    ]
-    ;(name === 'timeoutMs' ? valid : invalid).push(NaN)
-    for (const value of invalid)
+    for (const value of [-5, -Infinity, NaN, 'soon', '60000'])
       await expect(async () => use(inherited({ [name]: value }), bed)).rejects.toThrow(
         `${name} must be a positive number`,
       )
     expect(bed.server.published).toEqual([])
-    for (const value of valid) await use({ [name]: value }, bed)
+    for (const value of [60_000, undefined]) await use({ [name]: value }, bed)
   }
 })
 
