@@ -1,4 +1,4 @@
-/** The argument with which a `PING` asks for the push `retry <ms>`: how long an XPUBLISH may be sent again. An older server only echoes it. */
+/** The argument with which a `PING` asks for the push `retry <ms>`: how long an XPUBLISH may be sent again. */
 export const RETRY_PING = 'respcast-retry'
 
 /** The same milliseconds, in the response to a request with an `Idempotency-Key`. */

@@ -6,7 +6,7 @@ export const RESP3_SUBPROTOCOL = 'resp3'
 /** Prefix of a token that is sent as a subprotocol. Such an entry is never echoed. */
 export const BEARER_PREFIX = 'bearer.'
 
-/** Prefix of the commands, in base64url, that follow the login of the upgrade. Servers up to 0.4.0 ignore the entry. */
+/** Prefix of the commands, in base64url, that follow the login of the upgrade. */
 const TRY_PREFIX = 'try.'
 
 /**

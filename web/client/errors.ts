@@ -86,11 +86,6 @@ export function isTemporary(error: RespcastError): boolean {
   return error instanceof ReplyError && isTemporaryError(error.message)
 }
 
-/** Reports whether an error may mean that an older server lacks a command or an option. */
-export function mayBeUnsupported(error: unknown): boolean {
-  return error instanceof ReplyError && error.prefix === 'ERR' && !isTemporary(error)
-}
-
 /** A subscription, or the client as a whole, was refused (`ERR_DENIED`). */
 export class DeniedError extends RespcastError {
   override readonly name = 'DeniedError'

@@ -36,7 +36,7 @@ export interface Message<Data = Uint8Array> {
   readonly data: Data
   /** Its position in the channel's history, if the subscription follows one. To resume later, store the subscription's `position`. */
   readonly position?: string | undefined
-  /** When the server recorded it, in milliseconds since 1970. Only messages with a position have it, and older servers send none. */
+  /** When the server recorded it, in milliseconds since 1970. Only messages with a position have it. */
   readonly time?: number | undefined
   /** True if it was read from the history, before the subscription caught up. Only messages of a followed channel have it. */
   readonly replayed?: boolean | undefined

@@ -143,7 +143,7 @@ export function sequenceOf(seed, mode) {
     hasRole: dice.oneIn(4),
     revocation: dice.pick(['close', 'unsubscribe']),
     lifetimeSeconds: dice.pick([120, 900, 900]),
-    // Without it, subscriptions wait for the login, as with a server up to 0.4.0.
+    // Without it, subscriptions wait for the login, as in an attempt that does not offer `try.`.
     hasTry: !dice.oneIn(5),
     splitsWrites: seed % 4 === 0,
     delaysMs: dice.pick([[1], [10], [60], [1, 10, 30, 200]]),

@@ -65,7 +65,7 @@ export class Site {
   /** A response that takes the place of the route's. */
   intercept = (_body) => undefined
   delayMs = () => 10
-  /** False: the server ignores the subprotocol `try.`, as those up to 0.4.0 do. */
+  /** False: the subprotocol `try.` does not arrive, so that the client works without `TRY`, as it does with shared tabs. */
   hasTry = true
   /** Divides what the server writes at once into messages of the WebSocket. */
   split = (bytes) => [bytes]

@@ -58,7 +58,7 @@ export class Link {
   readonly #offered: Sent[]
   #prefix: readonly string[] = []
   #ended = false
-  /** The push `token try`. Undefined if the server lacks `TRY`. */
+  /** The push `token try`. Undefined if the upgrade did not ask for it, over server-sent events, and with shared tabs. */
   tries: { readonly runsUpgrade: boolean; readonly hasDefaultRoles: boolean } | undefined
   /** The push `token limits`: kind, name, bytes of a command, its arguments. */
   limits: readonly RespValue[] = []
@@ -70,9 +70,9 @@ export class Link {
   deliveredMs = -Infinity
   /** The push `lag`, which precedes a `PONG`: for this long, the gateway cannot vouch for messages of its upstream. */
   #lagMs = 0
-  /** The push `retry`: for this long, the server recognizes a repeated `XPUBLISH`. */
+  /** The push `retry`: for this long, the server recognizes a repeated `XPUBLISH`. 0 if it is configured to recognize none. */
   retryWindowMs = 0
-  /** The push `pipeline`: the messages that may wait for their replies, and their bytes. A server without it gets one at a time. */
+  /** The push `pipeline`: the messages that may wait for their replies, and their bytes. Without it, as over server-sent events, they go one at a time. */
   pipeline = { messages: 1, bytes: 0 }
   /** The user of the last push `token accepted`, as a byte string. */
   user: string | undefined

@@ -26,7 +26,7 @@ export class SharedToken {
   token: string | undefined
   /** The channels of the other tabs, by rank. */
   names: TabReport['names'] = []
-  /** The link whose worker takes reports. That of a release up to 0.5.0 would pass them on to the server. */
+  /** The link whose worker takes reports. */
   #link: Link | undefined
   #claim: number | undefined
   #claims = 0
@@ -40,12 +40,12 @@ export class SharedToken {
    * @param link Undefined if the tab has nothing to report.
    */
   take(items: readonly RespValue[], link: Link | undefined): Decisions | undefined {
-    const [names = [], [token] = [], [json] = []] = items.map((item) =>
+    const [names = [], [token] = [], [json = ''] = []] = items.map((item) =>
       Array.isArray(item) ? item.map(textOf) : [],
     )
-    const view = JSON.parse(json ?? '{"names":[]}') as TabView
+    const view = JSON.parse(json) as TabView
     if (link !== this.#link) this.#reported = ''
-    this.#link = json ? link : undefined
+    this.#link = link
     this.#turn = view.claim
     this.names = [names, ...view.names.slice(1)]
     this.token = token

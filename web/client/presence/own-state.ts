@@ -1,7 +1,6 @@
-import { utf8Bytes, wellFormed } from '../../../shared/base/bytes.ts'
+import { wellFormed } from '../../../shared/base/bytes.ts'
 import type { CommandArgument } from '../../../shared/protocol/resp/command.ts'
-import { MAX_STATE_BYTES, MAX_STATE_TTL_MS } from '../../../shared/protocol/state-limits.ts'
-import { mayBeUnsupported, ReplyError } from '../errors.ts'
+import { MAX_STATE_TTL_MS } from '../../../shared/protocol/state-limits.ts'
 import type { StateOptions } from './types.ts'
 
 /** The state that this page last set in a room. It is kept because the server forgets it with the member. */
@@ -49,12 +48,4 @@ export function setCommand(
 ): CommandArgument[] {
   const expiry = untilMs < Infinity ? ['PX', `${Math.max(1, Math.round(untilMs - nowMs))}`] : []
   return ['PRESENCE', 'SET', channel, text, ...expiry, ...(isRestore ? ['NX'] : [])]
-}
-
-/** Names the cause if a valid state with a TTL is rejected: an older server complains only about the number of arguments. */
-export function explained(error: unknown, { text, untilMs }: OwnState): unknown {
-  const isValid = untilMs < Infinity && utf8Bytes(text).length <= MAX_STATE_BYTES
-  if (!isValid || !mayBeUnsupported(error)) return error
-  const { message } = error as ReplyError
-  return new ReplyError('ERR_REPLY', `${message} (an older server does not support a TTL)`, 'ERR')
 }

@@ -3,18 +3,12 @@ import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { bytesOf, warnIfPattern } from '../arguments.ts'
 import type { Link } from '../connection/link.ts'
 import { deniedLine, isPresenceUngranted, NO_PRESENCE_GRANT } from '../denial-text.ts'
-import {
-  ClosedError,
-  ConnectionError,
-  isTemporary,
-  mayBeUnsupported,
-  ReplyError,
-} from '../errors.ts'
+import { ClosedError, ConnectionError, isTemporary, ReplyError } from '../errors.ts'
 import type { DeniedError, RespcastError } from '../errors.ts'
 import { isHeld, type Entry } from '../registry/phases.ts'
 import { Registry, type RegistryParts } from '../registry/registry.ts'
 import type { Bytes, Denial } from '../types.ts'
-import { explained, ownStateOf, setCommand } from './own-state.ts'
+import { ownStateOf, setCommand } from './own-state.ts'
 import type { OwnState } from './own-state.ts'
 import { Room } from './room.ts'
 import type { PresenceOptions, StateOptions } from './types.ts'
@@ -176,10 +170,7 @@ export class Rooms extends Registry<Room, Watched> {
     const isRestore = own.phase === 'applied'
     own.isDue = false
     try {
-      await this.#send(entry, own, isRestore).catch((error: unknown) => {
-        if (!isRestore || !mayBeUnsupported(error) || entry.own !== own) throw error
-        return this.#send(entry, own, false)
-      })
+      await this.#send(entry, own, isRestore)
     } catch (error) {
       // The subscription has ended meanwhile, and the next one sends the state again.
       if (link !== this.link || entry.own !== own || isNotMember(error)) return
@@ -207,7 +198,7 @@ export class Rooms extends Registry<Room, Watched> {
       own.phase = 'applied'
     } catch (error) {
       if (error instanceof ConnectionError) own.isInFlight = false
-      else if (!(isEarly && isNotMember(error))) throw explained(error, own)
+      else if (!(isEarly && isNotMember(error))) throw error
     }
   }
 }

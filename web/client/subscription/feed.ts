@@ -127,10 +127,10 @@ export class Feed {
     let content: Step[1]
     if (isMessage) {
       content = recordedOf(this.#channel, items.slice(2))
-      this.#seen = { ...seen, position, since, first: seen.first ?? position, newest: position }
+      this.#seen = { ...seen, position, since, newest: position }
     } else if (word === 'xgap') {
       content = 'gap'
-      this.#seen = { position, isCurrent: seen.isCurrent === true, since: position, gap: position }
+      this.#seen = { position, isCurrent: seen.isCurrent === true, since: position }
     } else {
       const newer = isAfter(position, before) ? position : before
       this.#seen = { ...seen, position: newer, isCurrent: true, since }

@@ -2,7 +2,6 @@ import type { CommandArgument } from '../../../shared/protocol/resp/command.ts'
 import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { subjectOf } from '../../../shared/protocol/subject.ts'
 import type { CallOptions } from '../call-options.ts'
-import { mayBeUnsupported } from '../errors.ts'
 import type { Schema } from '../../../shared/base/standard-schema.ts'
 import type { RecordedMessage } from '../types.ts'
 import { messageOf, textOf } from './pushes.ts'
@@ -62,7 +61,7 @@ export function entriesOf(channel: Uint8Array, reply: RespValue): RecordedMessag
  * Reads kept messages, newest first. `XREVRANGE`.
  *
  * @param end The newest position to return: `+` for any, or with a leading `(` to exclude it.
- * @param options Further options, which an older server does without.
+ * @param options Further options of the command.
  */
 export async function readPage(
   call: Call,
@@ -71,12 +70,8 @@ export async function readPage(
   count: number,
   options: readonly string[] = [],
 ): Promise<RecordedMessage[]> {
-  const command = ['XREVRANGE', channel, end, '-', 'COUNT', `${count}`]
-  const reply = await call([...command, 'WITHTIME', ...options]).catch((error: unknown) => {
-    if (!mayBeUnsupported(error)) throw error
-    return call(command)
-  })
-  return entriesOf(channel, reply)
+  const command = ['XREVRANGE', channel, end, '-', 'COUNT', `${count}`, 'WITHTIME', ...options]
+  return entriesOf(channel, await call(command))
 }
 
 /** The `COUNT` of the next read. It aims at replies of 1 MB, since pings and live messages wait behind a reply. */

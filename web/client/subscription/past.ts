@@ -1,6 +1,6 @@
 import { formatPosition, parsePosition } from '../../../shared/protocol/position.ts'
 import type { Position } from '../../../shared/protocol/position.ts'
-import { ConnectionError, isTemporary, mayBeUnsupported, ReplyError } from '../errors.ts'
+import { ConnectionError, isTemporary, ReplyError } from '../errors.ts'
 import type { RecordedMessage } from '../types.ts'
 import { isAfter, justBefore } from './cursor.ts'
 import type { Cursor } from './cursor.ts'
@@ -17,12 +17,9 @@ export interface Seen {
   readonly position?: Position | undefined
   /** The server has finished its replay, so the newest position is "now". */
   readonly isCurrent?: boolean
-  /** It has seen every message after this position. `first` and `newest` are the ends of those. */
+  /** It has seen every message after this position. `newest` is the last of those. */
   readonly since?: Position | undefined
-  readonly first?: Position | undefined
   readonly newest?: Position | undefined
-  /** The last gap. */
-  readonly gap?: Position | undefined
 }
 
 /** A part of a reader's past, oldest first. */
@@ -97,35 +94,13 @@ export class Past {
 
   async #readAfter(position: Position, seen: Seen): Promise<Part> {
     const range = ['XRANGE', this.#channel, `(${formatPosition(position)}`, '+']
-    const command = [...range, 'COUNT', `${this.#pageCount}`]
-    let messages: RecordedMessage[]
-    try {
-      messages = entriesOf(this.#channel, await this.#call([...command, 'WITHTIME', 'STRICT']))
-    } catch (error) {
-      if (!mayBeUnsupported(error)) throw error
-      messages = entriesOf(this.#channel, await this.#call(command))
-      if (!(await this.#isComplete(position, messages, seen))) throw error
-    }
+    const command = [...range, 'COUNT', `${this.#pageCount}`, 'WITHTIME', 'STRICT']
+    const messages = entriesOf(this.#channel, await this.#call(command))
     this.#pageCount = countAfter(messages)
     const steps = messages.map((message) => stepOf(message, position))
     const [reached] = steps.at(-1) ?? []
     if (!reached) return last([seen.position ?? position])
     return { steps, isLast: seen.position !== undefined && !isAfter(seen.position, reached) }
-  }
-
-  /** Does without `STRICT`, which an older server lacks: reports whether a page is proven to directly follow a position. */
-  async #isComplete(
-    position: Position,
-    [first]: readonly RecordedMessage[],
-    seen: Seen,
-  ): Promise<boolean> {
-    // A range does not show the gap that an oversized message left.
-    if (isAfter(seen.gap, position) || !isKnown(position, await this.#head())) return false
-    if (first && isCovered(position, seen) && !isAfter(positionOf(first), seen.first)) return true
-    // History loses its oldest messages first, so everything after a kept message is kept too.
-    const command = ['XREVRANGE', this.#channel, formatPosition(position), '-', 'COUNT', '1']
-    const [anchor] = entriesOf(this.#channel, await this.#call(command))
-    return anchor !== undefined && positionOf(anchor).number <= position.number
   }
 
   async #head(): Promise<Position> {

@@ -5,7 +5,7 @@ import { bytesOf, warnIfPattern } from '../arguments.ts'
 import { replyError, type Link } from '../connection/link.ts'
 import type { ReplyError, RespcastError } from '../errors.ts'
 import type { Settings } from '../options.ts'
-import { isAwaited, isHeld, type Entry } from '../registry/phases.ts'
+import { isHeld, type Entry } from '../registry/phases.ts'
 import { mayRenew, Registry, type RegistryParts } from '../registry/registry.ts'
 import { cursorOf, optionsOf } from './cursor.ts'
 import type { Cursor } from './cursor.ts'
@@ -19,7 +19,7 @@ import type { Bytes, Cause, MessageHandler, SubscriptionKind } from '../types.ts
 /** A server accepts 64 KiB in one command of a browser; batches use half of that. */
 const MAX_BATCH_BYTES = 32 * 1024
 
-/** Errors of `XSUBSCRIBE` that `SUBSCRIBE` may not get: no rule, an unknown command, or no permission for the command. */
+/** Errors of `XSUBSCRIBE` that `SUBSCRIBE` may not get: no rule, a disabled command, or no permission for the command. */
 const CANNOT_FOLLOW = new Set<string | undefined>(['NOHISTORY', 'ERR', 'NOPERM'])
 
 interface Subscribed extends Entry<Subscriber> {
@@ -179,8 +179,6 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
         return {
           key: entry.key,
           start,
-          isOnServer: entry.isOnServer === true,
-          isWanted: () => link === this.link && isAwaited(entry),
           confirmed: () =>
             this.#confirm(entry, new Feed(link, entry.bytes, start, this.parts.environment)),
         }

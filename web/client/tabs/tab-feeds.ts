@@ -107,7 +107,7 @@ export class TabFeeds<Tab> {
       for (const reader of readersOf()) feed.add(reader)
     }
     try {
-      await follow(this.#link, [{ key, start, isOnServer: true, isWanted, confirmed }])
+      await follow(this.#link, [{ key, start, confirmed }])
     } catch (error) {
       if (isWanted() && !(error instanceof ConnectionError)) this.#listener.failed()
     }

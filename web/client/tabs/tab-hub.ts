@@ -265,7 +265,7 @@ export class TabHub {
     })
     const reported = view.names[0]?.map((name) => byteString(utf8Bytes(name))) ?? []
     const channels = [...new Set([...keys, ...reported])].map(bytesOfString)
-    // In lists, whose items the debug log of no release prints.
+    // In lists, whose items the debug log does not print.
     const lists = [token === undefined ? [] : [utf8Bytes(token)], [utf8Bytes(JSON.stringify(view))]]
     const items = [utf8Bytes('token'), utf8Bytes('channels'), channels, ...lists]
     this.#answer(tab, { type: 'push', items })

@@ -22,7 +22,7 @@ export async function shareTabs(
   mayFallBack = false,
 ): Promise<OpenSocket | undefined> {
   if (typeof SharedWorker !== 'function' || !globalThis.navigator?.locks) return undefined
-  // Pages of earlier releases keep a worker of their own, since they would replace the token out of turn.
+  // The number is the version of the protocol between tabs and their worker. Tabs with another one get a worker of their own.
   const name = JSON.stringify([
     'respcast 3',
     url,
@@ -58,7 +58,7 @@ export async function shareTabs(
 /**
  * A socket over the port of the worker.
  *
- * @param workerLock Lock that the worker holds as long as it lives. Workers of an earlier version hold none.
+ * @param workerLock Lock that the worker holds as long as it lives. Undefined if it could not get one.
  */
 function openShared(
   port: MessagePort,

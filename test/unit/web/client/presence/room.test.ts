@@ -186,13 +186,13 @@ describe("a room's own state", () => {
     return { ...made, confirm }
   }
 
-  test('is restored without replacing another, or plainly if the server cannot do that', async () => {
+  test('is restored without replacing another, also after an error', async () => {
     const { server, reconnect, confirm } = await away()
     await reconnect()
     expect(confirm()).toEqual([[...setOf('away'), 'NX']])
-    server.socket.receive(`${OK}-ERR wrong number of arguments\r\n`)
+    server.socket.receive(`${OK}-ERR internal error\r\n`)
     await settle()
-    expect(server.socket.commands()).toEqual([setOf('away')])
+    expect(server.socket.commands()).toEqual([])
   })
 
   test.each([

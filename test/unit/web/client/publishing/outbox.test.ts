@@ -55,10 +55,11 @@ class Scene {
     await settle()
   }
 
-  /** Answers the probe. An older server has no window. */
+  /** Answers the probe. `none`: the user may not PING. */
   async window(ms: number | 'none' = 300_000): Promise<void> {
     this.expectSent(PROBE)
-    if (ms !== 'none') this.server.socket.push('retry', ms)
+    if (ms === 'none') return this.reply("-NOPERM no permissions to run the 'ping' command")
+    this.server.socket.push('retry', ms)
     this.server.socket.receive(bulk('respcast-retry'))
     await settle()
   }
@@ -148,7 +149,7 @@ describe('with a window', () => {
       await scene.reply(NOT_PUBLISHED)
       if (at >= 3) {
         scene.expectSent('XCHECK 2 c b')
-        // An older server changes nothing.
+        // A check that is skipped, fails or is disabled changes nothing.
         await scene.reply([':0', NOT_PUBLISHED, "-ERR unknown command 'XCHECK'"][at % 3]!)
       }
       await scene.server.pass(waitMs - 1)

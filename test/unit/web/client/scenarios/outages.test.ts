@@ -29,11 +29,11 @@ async function start(reader, from?) {
   confirm()
   await server.pass(5000)
   reload.mockClear()
-  /** Answers the request for a time. Without a wait, it does so as an earlier release. @returns The reloads so far. */
-  function reloads(waitMs?) {
+  /** Answers the request for a time. @returns The reloads so far. */
+  function reloads(waitMs = 0) {
     for (const [, text] of server.socket.commands()) {
       if (text !== 'respcast-reload') continue
-      if (waitMs) server.socket.push('reload', waitMs)
+      server.socket.push('reload', waitMs)
       server.socket.receive('+respcast-reload\r\n')
     }
     return reload.mock.calls.length
