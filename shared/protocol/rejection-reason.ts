@@ -9,7 +9,7 @@ export const REJECTION_REASONS = {
   tooManyNames: 'too-many-names',
 } as const
 
-/** The header's value for an error reply. Clients derive it too, because older servers do not send it. */
+/** The header's value for an error reply. */
 export function rejectionReasonOf(line: string): string | undefined {
   if (line === TOKEN_REVOKED) return REJECTION_REASONS.revoked
   return isTooManyNames(line) ? REJECTION_REASONS.tooManyNames : undefined

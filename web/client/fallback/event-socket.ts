@@ -70,13 +70,8 @@ const UNSUBSCRIBES = {
   presence: 'UNWATCH',
 }
 
-/** The reply of a server without history on a WebSocket. */
-const NO_XSUBSCRIBE = "ERR unknown command 'XSUBSCRIBE'"
-
-/** The same for a server without presence. */
-const NO_PRESENCE = "ERR unknown command 'PRESENCE'"
-
-const NO_TTL = 'ERR the server does not support a TTL for states'
+/** The comment by which a stream confirms each kind of query parameter. */
+const CONFIRMATIONS = { following: /[?&]follow=/, watching: /[?&]presence(-count)?=/ }
 
 /** The close that an answer of HTTP stands for, where it refuses a stream. */
 const CLOSES: Readonly<Record<number, CloseName>> = {
@@ -136,14 +131,8 @@ class EventSocket implements ClientSocket {
   })
   /** Ends the wait of an AUTH for its `accepted` notice. */
   #accepted: (() => void) | undefined
-  /** The server has ignored `follow`. */
-  #lacksHistory = false
   /** Watched channels, and whether each is for counts only. */
   readonly #watches = new Map<string, boolean>()
-  /** The server has ignored `presence`. */
-  #lacksPresence = false
-  /** The server of the stream in use would ignore `ttlMs`. */
-  #lacksTtl = false
   /** The channels that the stream in use makes its user a member of. */
   #rooms = new Set<string>()
   /** Ends the stream in use. */
@@ -281,8 +270,8 @@ class EventSocket implements ClientSocket {
     else if (names.length === 0) this.#confirm(command.name, null)
   }
 
-  #unavailable(command: Command): void {
-    this.#error(unavailable(command))
+  #unavailable({ name }: Command): void {
+    this.#error(`ERR ${name} is not available over server-sent events`)
   }
 
   #held(space: Space): Set<string> | Map<string, boolean> | Follows {
@@ -291,11 +280,10 @@ class EventSocket implements ClientSocket {
   }
 
   async #subscribe(first: Addition): Promise<void> {
-    const rejection = this.#rejection(first)
-    if (rejection !== undefined) return this.#error(rejection)
+    if (isSharded(first)) return this.#unavailable(first)
     const commands = [first]
     for (let [next] = this.#commands; next; [next] = this.#commands) {
-      if (!isAddition(next) || this.#rejection(next) !== undefined) break
+      if (!isAddition(next) || isSharded(next)) break
       commands.push(next)
       this.#commands.shift()
     }
@@ -323,13 +311,6 @@ class EventSocket implements ClientSocket {
     // If the shorter URL fails too, the cause is the network: the socket closes, and nothing is denied.
     if (refusal === URL_TOO_LONG) await this.#restore()
     this.#denied(refusal, commands.length)
-  }
-
-  /** The error of a command that needs no request to fail. */
-  #rejection(command: Addition): string | undefined {
-    if (command.type === 'watch') return this.#lacksPresence ? NO_PRESENCE : undefined
-    if (command.type === 'follow') return this.#lacksHistory ? NO_XSUBSCRIBE : undefined
-    return command.space === 'shard' ? unavailable(command) : undefined
   }
 
   /** Answers commands whose stream was rejected. */
@@ -365,18 +346,16 @@ class EventSocket implements ClientSocket {
       const names = new Set([...this.#names[space], ...added])
       return [...names].map((name) => `${space}=${percentEncoded(name)}`)
     })
-    // With `login`, a server that ignores `follow` or `presence` accepts the request too.
-    if (parts.length === 0) parts.push('login')
     const watches = watchQuery([...this.#watches, ...commands.flatMap(watchesOf)])
     const follows = this.#follows.query(commands.filter((command) => command.type === 'follow'))
-    return [...parts, ...follows, ...watches, 'progress'].join('&')
+    const all = [...parts, ...follows, ...watches]
+    // A stream without names needs `login`.
+    return [...(all.length > 0 ? all : ['login']), 'progress'].join('&')
   }
 
   /** Holds and confirms the names of a command whose stream is open. */
   #accept(command: Addition): void {
-    const rejection = this.#rejection(command)
-    if (rejection !== undefined) this.#error(rejection)
-    else if (command.type === 'watch') {
+    if (command.type === 'watch') {
       this.#watches.set(command.channel, command.countOnly)
       this.#reply('OK')
     } else if (command.type === 'follow') {
@@ -409,21 +388,14 @@ class EventSocket implements ClientSocket {
   }
 
   async #setState(command: Command<'setState'>): Promise<void> {
-    if (command.ttlMs !== undefined && this.#lacksTtl) return this.#error(NO_TTL)
-    const post = (state: Uint8Array): Promise<Response> =>
-      this.#fetchTwice(this.#at('presence') + stateTarget(command), {
+    try {
+      const response = await this.#fetchTwice(this.#at('presence') + stateTarget(command), {
         method: 'POST',
         headers: this.#headers,
         credentials: this.#credentials,
-        body: state as Uint8Array<ArrayBuffer>,
+        body: command.state as Uint8Array<ArrayBuffer>,
       })
-    try {
-      const response = await post(command.state)
-      if (response.status !== 204 || command.ttlMs === undefined)
-        return this.#reply(await stateReply(response))
-      // An older server than the stream's has ignored the TTL, and would keep the state for good.
-      await post(new Uint8Array())
-      this.#error(NO_TTL)
+      this.#reply(await stateReply(response))
     } catch {
       // Also a server without this route, if it is of another origin. The stream is unaffected.
       this.#error(`ERR PRESENCE SET failed: no valid response from ${this.#at('presence')}`)
@@ -437,7 +409,7 @@ class EventSocket implements ClientSocket {
         credentials: this.#credentials,
         ...UNCACHED,
       })
-      this.#reply(await historyReply(command, response))
+      this.#reply(await historyReply(response))
     } catch {
       // Also a server without this route, if it is of another origin. The stream is unaffected.
       this.#error(`ERR ${command.name} failed: no valid response from ${this.#at('history')}`)
@@ -508,15 +480,10 @@ class EventSocket implements ClientSocket {
     }
     const isHeld = this.#names.channel.size + this.#names.pattern.size > 0
     const comments = linesOf(first, ': ')
-    this.#lacksHistory ||= /[?&]follow=/.test(url) && !comments.includes('following')
-    this.#lacksPresence ||= /&presence(-count)?=/.test(url) && !comments.includes('watching')
-    this.#lacksTtl = comments.includes('watching') && !comments.includes('state-ttl')
-    if (
-      (this.#lacksHistory && this.#follows.size > 0) ||
-      (this.#lacksPresence && this.#watches.size > 0)
-    ) {
-      // Another server has answered. The client subscribes again, and learns what it lacks.
-      this.#lost(stream)
+    for (const [comment, parameter] of Object.entries(CONFIRMATIONS)) {
+      if (!parameter.test(url) || comments.includes(comment)) continue
+      // Its subscriptions would look live, and might never get a message.
+      this.#closed(LOST, `the event stream lacks the confirmation ': ${comment}'`)
       return undefined
     }
     this.#heardMs = elapsedMs(this.#clock)
@@ -690,8 +657,8 @@ function isAddition(command: Command): command is Addition {
   return ['subscribe', 'follow', 'watch'].includes(command.type)
 }
 
-function unavailable({ name }: Command): string {
-  return `ERR ${name} is not available over server-sent events`
+function isSharded(command: Addition): boolean {
+  return command.type === 'subscribe' && command.space === 'shard'
 }
 
 /** The watch of a PRESENCE WATCH; none for any other command. */

@@ -1,6 +1,5 @@
 import { bytesOfString } from '../../../shared/base/bytes.ts'
 import type { RespValue } from '../../../shared/protocol/resp/types.ts'
-import { SYNTAX_ERROR } from '../../../shared/protocol/texts.ts'
 import type { Command } from '../imitation/commands.ts'
 import { rangeEntry } from '../imitation/replies.ts'
 import { percentEncoded, recordedOf, refusalOf, type EventData } from './http-format.ts'
@@ -20,7 +19,7 @@ export function historyTarget(command: Read): string {
 }
 
 /** Translates the response into the command's reply. @throws If its body is not the expected JSON. */
-export async function historyReply(command: Read, response: Response): Promise<RespValue> {
+export async function historyReply(response: Response): Promise<RespValue> {
   if (!response.ok) {
     const { status, code, message } = await refusalOf(response)
     // The route exists only on a server that has a rule.
@@ -28,13 +27,9 @@ export async function historyReply(command: Read, response: Response): Promise<R
     const line = isMissing ? 'NOHISTORY the server has no history endpoint' : `${code} ${message}`
     return { type: 'error', message: line }
   }
-  const { position, strict, messages } = (await response.json()) as {
+  const { position, messages } = (await response.json()) as {
     position: string
-    strict?: boolean
     messages?: readonly EventData[]
   }
-  // An older server ignores the parameter. On a WebSocket it rejects the option.
-  if (command.type === 'range' && command.isStrict && !strict)
-    return { type: 'error', message: SYNTAX_ERROR }
   return messages?.map((data) => rangeEntry(recordedOf(data))) ?? bytesOfString(position)
 }

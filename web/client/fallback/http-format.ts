@@ -1,5 +1,5 @@
 import { byteString, utf8Bytes } from '../../../shared/base/bytes.ts'
-import { REASON_HEADER, rejectionReasonOf } from '../../../shared/protocol/rejection-reason.ts'
+import { REASON_HEADER } from '../../../shared/protocol/rejection-reason.ts'
 import { proxyResponse } from '../../../shared/protocol/texts.ts'
 import type { Recorded } from '../imitation/replies.ts'
 
@@ -28,7 +28,7 @@ export async function refusalOf(response: Response): Promise<Refusal> {
   } | null
   const { code, message } = body?.error ?? {}
   if (typeof code === 'string' && typeof message === 'string') {
-    const reason = response.headers.get(REASON_HEADER) ?? rejectionReasonOf(`${code} ${message}`)
+    const reason = response.headers.get(REASON_HEADER) ?? undefined
     return { status, code, message, retryMs, isForeign: false, reason }
   }
   const ownCode = [429, 502, 503, 504].includes(status) ? 'TRYAGAIN' : 'ERR'

@@ -70,14 +70,14 @@ export class Publisher {
     const response = await this.#post('', '[]', PROBE_ID).catch(() => undefined)
     if (!response) return this.#host.reply(NOT_SENT)
     const { message } = await errorOf(response)
-    // A failure says nothing about the window. An older server may reject the empty batch.
+    // A failure says nothing about the window. A rejection, as by a server without this route, makes it 0.
     if (response.status >= 500 || response.status === 401 || isTemporaryError(message))
       return this.#host.reply(NOT_SENT)
     this.#pushWindow(response)
     this.#host.reply(echo)
   }
 
-  /** @throws If the response has no result, as from an older server. */
+  /** @throws If the response has no result. */
   async #check({ id, channel, payload }: Command<'publish'>): Promise<RespValue> {
     const check = { b64channel: btoa(channel), b64payload: btoa(byteString(payload)) }
     const response = await this.#post('', JSON.stringify({ check }), id)
@@ -92,7 +92,7 @@ export class Publisher {
 
   #post(path: string, body: Uint8Array | string, id: string | undefined): Promise<Response> {
     const { headers, credentials } = this.#host.login()
-    // Each request logs in with the cookie of the moment. The probe is exempt, because an older server may not allow the header.
+    // Each request logs in with the cookie of the moment. The probe is exempt, because its rejection would set the window to 0.
     const user =
       id !== undefined && id !== PROBE_ID && credentials === 'include' ? this.user : undefined
     return fetch(this.#host.at('publish') + path, {

@@ -1,4 +1,5 @@
 import { expect, test, vi } from 'vitest'
+import type { RespcastClient } from '../../../../../web/client/index.ts'
 import { FakeNetwork, STREAM_FAULTS } from '../support/fake-network.ts'
 
 /** Subscribes over SSE to channels with names of 100 characters. */
@@ -43,18 +44,48 @@ test('a stream ends with its page', async () => {
   expect(network.working).toEqual([])
 })
 
-test('an older server keeps the 64 channels that it allows', async () => {
+test('a stream keeps the 64 channels that the server allows', async () => {
   const error = {
     code: 'ERR',
     message: 'at most 64 names in one command are allowed on this connection',
   }
+  const headers = { 'respcast-reason': 'too-many-names' }
   const { network, live, denials } = await subscribe(200, (url) =>
     new URL(url).searchParams.getAll('channel').length > 64
-      ? Promise.resolve(Response.json({ error }, { status: 400 }))
+      ? Promise.resolve(Response.json({ error }, { status: 400, headers }))
       : undefined,
   )
   expect([live(), denials, network.working]).toEqual([64, [`ERR ${error.message}`], ['sse']])
   expect(network.attempts.length).toBeLessThan(25)
+})
+
+test.each<[string, (client: RespcastClient) => { readonly status: string }]>([
+  ['following', (client) => client.subscribe('news', { from: 'now' })],
+  ['watching', (client) => client.presence('room')],
+  ['watching', (client) => client.presence('room', { countOnly: true })],
+])('a stream without the comment %s is a failed connection (%#)', async (comment, open) => {
+  const network = new FakeNetwork()
+  network.socketFault = 'refused'
+  const client = network.client()
+  await network.pass(5)
+  const states: unknown[] = []
+  client.on('state', (state) => states.push(state))
+  const handle = open(client)
+  await network.pass(1)
+  expect(states[0]).toMatchObject({
+    status: 'waiting',
+    cause: { text: `the event stream lacks the confirmation ': ${comment}'` },
+  })
+  await network.pass(30)
+  expect(handle.status).toBe('pending')
+
+  const head = `retry: 1\n: ${comment}\n\nevent: token\ndata: {"about":"accepted","leftMs":999999}\n\n`
+  network.streamFault = async () =>
+    new Response(new ReadableStream({ start: (stream) => stream.enqueue(Buffer.from(head)) }))
+  await network.pass(30)
+  states.length = 0
+  await network.pass(10)
+  expect([client.state.status, states]).toEqual(['online', []])
 })
 
 test.each([

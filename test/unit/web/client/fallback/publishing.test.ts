@@ -23,7 +23,8 @@ const broken: Answer = () => {
 }
 
 const PROBED = json({ results: [] })
-const OLD = json({ results: [] }, 200, {})
+const ZERO = { 'respcast-retry-window': '0' }
+const NO_WINDOW = json({ results: [] }, 200, ZERO)
 const UNKNOWN = 'TRYAGAIN unknown whether published'
 
 /**
@@ -101,18 +102,18 @@ test.each<[string, Answer[], Answer[], ...(number | string)[]]>([
     'key',
   ],
   ['failed probes', [broken, proxy(502), proxy(429), PROBED], [], 1, 'key'],
+  ['one gateway without a window', [PROBED], [error(503, UNKNOWN, ZERO)], 'TRYAGAIN true', 'key'],
   [
-    'an older gateway among newer ones',
-    [PROBED],
-    [error(503, UNKNOWN, {})],
-    'TRYAGAIN true',
+    'a reconnect to a gateway without a window',
+    [PROBED, NO_WINDOW],
+    [broken],
+    'ERR_LOST true',
     'key',
   ],
-  ['a reconnect to an older gateway', [PROBED, OLD], [broken], 'ERR_LOST true', 'key'],
-  ['an older server and a failed fetch', [OLD], [broken], 'ERR_LOST true', 'plain'],
-  ["an older server and a proxy's 503", [OLD], [proxy(503)], 'TRYAGAIN true', 'plain'],
-  ['an older server and a rate limit', [OLD], [proxy(429)], 1, 'plain', 'plain'],
-  ['a server that rejects the probe', [error(400, 'BADREQUEST empty', {})], [], 1, 'plain'],
+  ['no window and a failed fetch', [NO_WINDOW], [broken], 'ERR_LOST true', 'plain'],
+  ["no window and a proxy's 503", [NO_WINDOW], [proxy(503)], 'TRYAGAIN true', 'plain'],
+  ['no window and a rate limit', [NO_WINDOW], [proxy(429)], 1, 'plain', 'plain'],
+  ['a server that rejects the probe', [error(403, 'FORBIDDEN no', {})], [], 1, 'plain'],
 ])('retry over SSE with %s', async (_name, probes, answers, ...expected) => {
   expect(await publish(probes, answers)).toEqual(expected)
 })
