@@ -71,5 +71,6 @@ test('Denied stores do not make each other ask for tokens', async () => {
     await expect.poll(() => store.snapshot().status).toBe('denied')
   }
   await new Promise((resolve) => setTimeout(resolve, 100))
-  expect(reasons).toEqual(['initial', 'denied', 'denied'])
+  // The first token was already requested for `room:1`.
+  expect(reasons).toEqual(['initial', 'denied'])
 })

@@ -77,13 +77,13 @@ describe('a subscription that resumes', () => {
 describe('a token function with appDefaults', () => {
   const NOPERM = '-NOPERM No permissions to access a channel\r\n'
 
-  async function asking(answer = (): string => 'new') {
+  async function asking(answer = (): string => 'new', first = 'old') {
     const requests: (readonly string[])[] = []
     const made = await online({
       appDefaults: true,
       resume: false,
       token: ({ reason, channels }) => {
-        if (reason === 'initial') return 'old'
+        if (reason === 'initial') return first
         requests.push(channels)
         return answer()
       },
@@ -141,7 +141,11 @@ describe('a token function with appDefaults', () => {
     await server.socket.end()
     await server.pass(1000)
     await server.online()
-    expect(server.socket.commands().map(([name]) => name)).toEqual(['SUBSCRIBE', 'SUBSCRIBE'])
+    expect(server.socket.commands().map(([name]) => name)).toEqual([
+      'PING',
+      'SUBSCRIBE',
+      'SUBSCRIBE',
+    ])
     expect(requests).toEqual([names])
   })
 
@@ -174,8 +178,6 @@ describe('a token function with appDefaults', () => {
     }
     server.socket.receive('+OK\r\n')
     await settle()
-    server.socket.receive('+ok\r\n')
-    await settle()
     expect(server.socket.commands().at(-1)).toEqual(['SUBSCRIBE', 'a'])
     server.socket.confirm('subscribe', 'a')
     await room.ready
@@ -184,28 +186,32 @@ describe('a token function with appDefaults', () => {
 
   test('backs off while tokens say that the check of a name has failed', async () => {
     const claims = Buffer.from('{"respcast_status":{"retry":"a"}}').toString('base64url')
-    const { server, client, requests } = await asking(() => `x.${claims}.x`)
+    const { server, client, requests } = await asking(() => `x.${claims}.x`, 'x.e30.x')
     server.randomValue = 0.99
     const room = client.subscribe('a')
     for (let ms = 0; ms < 8000; ms += 20) {
       for (const [name] of server.socket.commands())
-        server.socket.receive(name === 'AUTH' ? '+OK\r\n' : '+channel\r\n')
+        server.socket.receive(
+          name === 'AUTH' ? '+OK\r\n' : name === 'TOKEN' ? '+channel\r\n' : NOPERM,
+        )
       await settle()
       await server.pass(20)
     }
     expect([requests.length, room.status]).toEqual([5, 'pending'])
   })
 
-  test('denies only the new name, with the cause, if the server rejects its token', async () => {
+  test('keeps the new name pending and reports the cause if the server rejects its token', async () => {
     const { server, client } = await asking()
-    client.on('error', () => undefined)
-    const { ready } = client.subscribe('a')
+    const errors: unknown[] = []
+    client.on('error', (error) => errors.push(error))
+    const room = client.subscribe('a')
     server.socket.receive('+channel\r\n')
     await settle()
     await server.pass(20)
     server.socket.receive('-WRONGPASS the token is too large\r\n')
-    await expect(ready).rejects.toThrow('the token is too large')
-    expect(client.state.status).toBe('online')
+    await settle()
+    expect(String(errors)).toContain('the token is too large')
+    expect([room.status, client.state.status]).toEqual(['pending', 'online'])
   })
 
   test('reconnects with the old token if the server rejects that of refreshToken()', async () => {
