@@ -17,7 +17,7 @@ describeInChromium('<respcast-channel> with Turbo', (browser) => {
     attribute = 'turbo="/rows"',
     inner = '',
     head = '',
-    answer = (each, _request) => each,
+    answer = (each) => each,
   } = {}) {
     const render = () => {
       const body = `<respcast-channel name="${name}" ${attribute}>${inner}</respcast-channel>
@@ -28,8 +28,7 @@ describeInChromium('<respcast-channel> with Turbo', (browser) => {
     const site = await startSite(browser(), {
       '/': render,
       '/other': render,
-      '/rows': (request) =>
-        site.answer(asStream(stream('update', site.rows.map(item).join(''))), request),
+      '/rows': () => site.answer(asStream(stream('update', site.rows.map(item).join('')))),
     })
     site.answer = answer
     await site.open()
@@ -77,24 +76,6 @@ describeInChromium('<respcast-channel> with Turbo', (browser) => {
       })
   })
 
-  test.each([
-    ['prefers HTML', (request) => request.headers.accept.includes('text/html') && '<h1>Team</h1>'],
-    ...[400, 403, 404, 406, 500].map((status) => [
-      `answers a list of types with ${status}`,
-      (request) => request.headers.accept.includes(',') && { status },
-    ]),
-    [
-      'is out of reach with the header',
-      (request) => request.headers['respcast-reload'] && request.destroy(),
-    ],
-  ])('reloads from a view that %s', async (_name, reject) => {
-    const site = await start({
-      answer: (each, request) => reject(request) || asStream(stream('update', item('loaded'))),
-    })
-    await site.page.waitForSelector('#loaded')
-    expect(site.printed.filter((line) => line.includes('Respcast'))).toEqual([])
-  })
-
   test.each([{ status: 401 }, { status: 302, headers: { location: '/other' } }])(
     'shows the end of a session whose reload gets $status',
     async (failure) => {
@@ -106,22 +87,6 @@ describeInChromium('<respcast-channel> with Turbo', (browser) => {
       await site.assertStatus('denied')
     },
   )
-
-  test('does not repeat a reload that gets 401 without its header', async () => {
-    const slow = gate()
-    const headers = new Set()
-    const site = await start({
-      answer(_each, request) {
-        headers.add(request.headers['respcast-reload'])
-        return slow.pass({ status: 401 })
-      },
-    })
-    await slow.reached
-    site.user = null
-    slow.open()
-    await site.assertStatus('denied')
-    expect([...headers]).toEqual(['true'])
-  })
 
   test('gives Turbo nothing without the attribute', async () => {
     const site = await start({ attribute: '' })

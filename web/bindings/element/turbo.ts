@@ -79,17 +79,13 @@ export function warnOfSender(channel: string, sender: string): void {
  * @throws If the response is no stream, such as a login page.
  */
 export async function fetchStream(url: string, rejected: () => unknown): Promise<string> {
-  const get = (headers: Record<string, string>) => fetch(url, { headers, cache: 'no-store' })
-  const first = await get({
+  const headers = {
     // As Turbo sends it. Rails looks for a stream's partials only in the formats that are listed here.
     accept: `${STREAM_TYPE}, text/html, application/xhtml+xml`,
     // Another origin would have to allow the header.
     ...(new URL(url, document.baseURI).origin === origin && { 'respcast-reload': 'true' }),
-  }).catch(() => undefined)
-  // A view may prefer HTML whenever it is accepted, reject a list of types, or redirect to an origin that rejects the header.
-  // A 401 is final: without the header, Rails would redirect the next login to this URL.
-  const isFinal = first && (isStream(first) || first.status === 401)
-  const response = isFinal ? first : await get({ accept: STREAM_TYPE })
+  }
+  const response = await fetch(url, { headers, cache: 'no-store' })
   if (isStream(response)) return response.text()
   const type = response.headers.get('content-type')
   if (response.redirected || [401, 403].includes(response.status)) rejected()
