@@ -169,7 +169,7 @@ function fleet(nowMs: number): FakeControl {
     other(2, {}, 3_600_000),
     other(3, { applied: '6-1' }, 0),
     other(4, { isDraining: true }, 3_600_000),
-    other(5, { digests: { issuers: 'others', acl: 'a' } }, 3_600_000),
+    other(5, { digests: { ...nodeRecord().digests, issuers: 'others' } }, 3_600_000),
   ]
   return control
 }

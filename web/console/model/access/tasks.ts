@@ -56,8 +56,6 @@ export const TASKS = {
     isTimed: true,
     asksForRoom: false,
     command: (input) => ban(input.user, input),
-    // Older gateways enforce a short ban, but reject its dry run.
-    count: ({ user }) => ban(user, { dryRun: true }),
     sentence: (input, sessions) =>
       `This closes ${sessions}, and ${input.user} cannot connect ${span(input)}, even with a new token.`,
     outcome: (input) => `${input.user} is banned ${span(input)}`,

@@ -30,8 +30,7 @@ export interface Gateway {
     readonly issuers: string
     readonly acl: string
     readonly hooks: string
-    /** Undefined for a release that does not report its token keys. */
-    readonly keys?: string | undefined
+    readonly keys: string
   }
   /** How far its clock is ahead of the upstream's. */
   readonly clockSkewMs: number
@@ -77,7 +76,7 @@ export function readGateways(reply: RespValue): readonly Gateway[] {
         issuers: textOf(digests.get('issuers')),
         acl,
         hooks,
-        keys: textOf(digests.get('keys')) || undefined,
+        keys: textOf(digests.get('keys')),
       },
       clockSkewMs: number('clock-skew'),
       differingUsers: listOf(fields.get('differing-users') ?? []).map(textOf),
@@ -167,7 +166,7 @@ export function warningsOf(gateways: readonly WatchedGateway[]): readonly string
         `${name} has different ${titles} settings from this gateway: the same token may map to a different user there.`,
       )
     }
-    if (!isFenced && digests.keys && self?.digests.keys && digests.keys !== self.digests.keys) {
+    if (!isFenced && self && digests.keys !== self.digests.keys) {
       different.push(
         `${name} trusts different token keys from this gateway: one of them may have missed a rotation. Install the same secrets and key files on both, and send SIGHUP.`,
       )

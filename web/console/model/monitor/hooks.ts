@@ -28,7 +28,7 @@ interface HookReading {
 interface MergedHook {
   readonly name: string
   readonly counts: Counts
-  /** The names of the gateways without it, which include those of a release without hooks. */
+  /** The names of the gateways without it. */
   readonly missingOn: readonly string[]
 }
 

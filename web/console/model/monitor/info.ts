@@ -24,7 +24,7 @@ export type FieldName =
   | 'used_memory_human'
   | 'used_memory_rss_human'
 
-/** One gateway's INFO. An older gateway may lack a field. */
+/** One gateway's INFO. Which fields it has depends on its configuration. */
 export type Fields = Pick<ReadonlyMap<FieldName, string>, 'get' | 'has'>
 
 /** A section of INFO: its title, and its fields in order. */

@@ -20,7 +20,7 @@ export interface Upstream {
   readonly confirmed: number
   /** Time of the last beacon through the upstream and back. Undefined before the first. */
   readonly beaconMs: number | undefined
-  /** From the upstream until the write to a subscriber. Undefined for a gateway that does not report it. */
+  /** From the upstream until the write to a subscriber. Undefined while the gateway has no measurement. */
   readonly lagMs: number | undefined
   readonly skipped: number
   /** Mean time until a publish was answered. Undefined before the first. */

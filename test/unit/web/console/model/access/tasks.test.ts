@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { TASKS, type Task } from '../../../../../../web/console/model/access/tasks.ts'
+import { DURATIONS, TASKS, type Task } from '../../../../../../web/console/model/access/tasks.ts'
+import { recordOf } from '../../../../../../web/console/model/reply.ts'
 import { replyOf } from '../../../../../support/core/core-replies.ts'
 import { TestCore } from '../../../../../support/core/test-core.ts'
 
@@ -19,6 +20,11 @@ test.each([
   const sentence = task.sentence(INPUT, '2 sessions')
   expect(sentence).toContain('2 sessions')
   expect(sentence.includes('for 1 hour')).toBe(task.isTimed)
+})
+
+test('the server accepts the dry run of the shortest ban', async () => {
+  const command = TASKS.ban.command({ ...INPUT, seconds: Number(DURATIONS[0][0]), dryRun: true })
+  expect(recordOf(await send(command)).get('sessions')).toBe(0)
 })
 
 test('a removal fails without a cutoff from the server', async () => {

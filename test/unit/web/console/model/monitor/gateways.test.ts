@@ -30,7 +30,7 @@ const ONE: Gateway = {
   isFenced: false,
   leaseMs: 9_000,
   isSelf: true,
-  digests: { issuers: 'i', acl: 'a', hooks: '' },
+  digests: { issuers: 'i', acl: 'a', hooks: '', keys: 'k' },
   clockSkewMs: 0,
   differingUsers: [],
   differingCount: 0,
@@ -66,7 +66,8 @@ describe('RESPCAST NODES in the console', () => {
     const addresses = { resp: 'a:1', http: 'b:2', admin: 'c:3' }
     const two = nodeRecord({ id: 'b2', number: 2, name: 'zw\u00f6lf', addresses, isDraining: true })
     const differingUsers = { names: ['default'], count: 3 }
-    control.nodes = [{ ...two, leaseEndsMs, clockSkewMs: -5, differingUsers }]
+    const digests = { ...two.digests, keys: 'k' }
+    control.nodes = [{ ...two, digests, leaseEndsMs, clockSkewMs: -5, differingUsers }]
     expect(askAndRead(server)).toEqual([
       expect.objectContaining({ name: 'one', isSelf: true, leaseMs: 9_500, isDraining: false }),
       {
@@ -74,7 +75,7 @@ describe('RESPCAST NODES in the console', () => {
         ...addresses,
         ...{ clients: 3, sessions: 2, subscriptions: 5, applied: '7-1' },
         ...{ isDraining: true, isFenced: false, leaseMs: 7_000, isSelf: false },
-        digests: { issuers: 'i', acl: 'a', hooks: '' },
+        digests: { issuers: 'i', acl: 'a', hooks: '', keys: 'k' },
         ...{ clockSkewMs: -5, differingUsers: ['default'], differingCount: 3 },
       },
     ])
@@ -126,8 +127,14 @@ describe('Gateways need a look', () => {
   })
 
   test('if one is fenced, late or has other settings, the worst first', () => {
-    const three = watched(TWO, { name: 'three', digests: { issuers: 'x', acl: 'y', hooks: '' } })
-    const four = watched(TWO, { name: 'four', digests: { issuers: 'i', acl: 'y', hooks: '' } })
+    const three = watched(TWO, {
+      name: 'three',
+      digests: { issuers: 'x', acl: 'y', hooks: '', keys: 'k' },
+    })
+    const four = watched(TWO, {
+      name: 'four',
+      digests: { issuers: 'i', acl: 'y', hooks: '', keys: 'k' },
+    })
     const five = watched(TWO, { name: 'five', isFenced: true })
     expect(
       warningsOf([watched(ONE), watched(TWO, { behindMs: 12_000 }), three, four, five]),
@@ -142,11 +149,9 @@ describe('Gateways need a look', () => {
   test.each([
     ['new', 'old', 1],
     ['new', 'new', 0],
-    ['new', undefined, 0],
-    [undefined, 'old', 0],
-  ])('if both report their token keys, and they differ: %s and %s', (own, keys, count) => {
+  ])('if their token keys differ: %s and %s', (own, keys, count) => {
     const { server, control } = coreWithControl()
-    const two = nodeRecord({ id: 'b2', name: 'two', digests: { issuers: 'i', acl: 'a', keys } })
+    const two = nodeRecord({ id: 'b2', name: 'two', digests: { ...nodeRecord().digests, keys } })
     control.nodes = [{ ...two, leaseEndsMs: server.clock.monotonicMs() + 7_000 }]
     const self = watched(ONE, { digests: { ...ONE.digests, keys: own } })
     expect(warningsOf([self, watched(askAndRead(server)[1]!)])).toEqual(

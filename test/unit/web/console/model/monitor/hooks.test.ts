@@ -15,15 +15,15 @@ test('hooks are summed by name, and gateways without one are named', () => {
   const merged = mergeHooks([
     reading('one', ['name=room:*,passed=2,failed=1', 'name=news,passed=1']),
     reading('two', ['name=room:*,passed=3,failed=0']),
-    reading('older', []),
+    reading('without', []),
   ])
   expect(
     merged.map((hook) => [hook.name, Object.fromEntries(hook.counts), hook.missingOn]),
   ).toEqual([
-    ['room:*', { passed: 5, failed: 1 }, ['older']],
-    ['news', { passed: 1 }, ['two', 'older']],
+    ['room:*', { passed: 5, failed: 1 }, ['without']],
+    ['news', { passed: 1 }, ['two', 'without']],
   ])
-  expect(mergeHooks([reading('older', [])])).toEqual([])
+  expect(mergeHooks([reading('without', [])])).toEqual([])
 })
 
 test('a hook is reported for a minute after its failures, but not for rejections or a reset', () => {
@@ -40,7 +40,7 @@ test('a hook is reported for a minute after its failures, but not for rejections
   ).map(([nowMs, counts]) => {
     const next = reading('one', [`name=room:*,${counts}`])
     last = { ...next, hookFailures: recentHookFailures(last, next.fields, nowMs) }
-    return hookFindings([last, reading('older', [])]).map(({ detail }) => detail)
+    return hookFindings([last, reading('without', [])]).map(({ detail }) => detail)
   })
   expect(details).toEqual([
     [],
