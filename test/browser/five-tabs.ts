@@ -6,8 +6,8 @@ import { startApplication } from '../support/application/declared.ts'
 import { ROOT } from '../support/process.ts'
 import { inPage, openWindow } from './client-page.ts'
 
-/** An embedded server whose session a test can end. It serves this build below `/new/`, and that of `oldRoot` below `/old/`. */
-export async function startTabsSite(browser, oldRoot) {
+/** An embedded server whose session a test can end. It serves the built client below `/client/`. */
+export async function startTabsSite(browser) {
   const site = { user: 'ann', requests: 0 }
   const channels = defineChannels({ 'room:{id}': { history: true, subscribe: () => true } })
   const { respcast, server, origin, route } = await startApplication(
@@ -20,10 +20,10 @@ export async function startTabsSite(browser, oldRoot) {
   server.on('connection', (socket) => upgrades.add(socket))
   server.on('request', (request, response) => {
     upgrades.delete(request.socket)
-    const [, build, file] = /^\/(new|old)\/([\w.-]+)/.exec(request.url) ?? []
+    const [, file] = /^\/client\/([\w.-]+)/.exec(request.url) ?? []
     if (request.url === '/token') void route(request, response)
-    else if (build) {
-      const path = join(build === 'new' ? ROOT : oldRoot, 'dist/client', file)
+    else if (file) {
+      const path = join(ROOT, 'dist/client', file)
       response.setHeader('content-type', 'text/javascript').end(readFileSync(path))
     } else response.setHeader('content-type', 'text/html').end()
   })
@@ -32,15 +32,15 @@ export async function startTabsSite(browser, oldRoot) {
   let messages = 0
 
   /** Opens a tab with a channel of its own. */
-  async function open(build = 'new', worker = build) {
+  async function open() {
     const tab = await window.newPage()
     await tab.goto(origin)
-    await tab.evaluate(`import('/${build}/client.js').then(({ connect }) => {
+    await tab.evaluate(`import('/client/client.js').then(({ connect }) => {
       Object.assign(globalThis, { seen: [], faults: [] })
       addEventListener('error', ({ message }) => faults.push(message))
       addEventListener('unhandledrejection', ({ reason }) => faults.push(String(reason)))
       globalThis.client = connect('/respcast', {
-        authorize: '/token', share: 'tabs', tabsWorker: '/${worker}/tabs-worker.js',
+        authorize: '/token', share: 'tabs', tabsWorker: '/client/tabs-worker.js',
         reconnect: { baseMs: 50, maxMs: 100 },
       })
       client.on('state', () => {})

@@ -32,7 +32,7 @@ export class Scope extends Target {
   sockets = new Set()
   #frozen
 
-  /** @param parts `fetch` answers requests to the application. `jitter` is every random number, so that two builds draw the same. */
+  /** @param parts `fetch` answers requests to the application. `jitter` is every random number. */
   constructor(browser, { build, jitter, blocksSockets, fetch, storage = new Map(), name }) {
     super()
     const later = (promise) =>

@@ -31,11 +31,8 @@ export async function check(world) {
     pages.map((page) => wrongPage(world, page)).find(Boolean) ??
     wrongServer(world) ??
     members.problem(USERS)
-  const givenMs = world.givenWaitsMs?.[world.waitsMs.length]
-  let waitedMs = 0
-  for (; waitedMs < (givenMs ?? (problem() ? PATIENCE_MS : 0)); waitedMs += 1000)
+  for (let waitedMs = 0; waitedMs < PATIENCE_MS && problem(); waitedMs += 1000)
     await time.pass(1000)
-  world.waitsMs.push(waitedMs)
   const found = [looping(world), problem(), await wrongDelivery(world), wrongRecord(world)].find(
     Boolean,
   )
@@ -98,8 +95,7 @@ function wrongServer({ site, readers }) {
 function looping({ pages, time }) {
   const page = pages.find(
     ({ requests }) =>
-      requests.length > MOST_REQUESTS ||
-      requests.at(-QUIET_REQUESTS - 1)?.atMs > time.nowMs - QUIET_MS,
+      requests.length > MOST_REQUESTS || requests.at(-QUIET_REQUESTS - 1) > time.nowMs - QUIET_MS,
   )
   return page && `page ${page.id} keeps requesting tokens`
 }

@@ -10,7 +10,7 @@ export class Page {
   /** Its subscriptions that it has not ended. */
   readers = []
   room
-  /** Each has the time, the response's status once there is one, and whether the client was online then. */
+  /** The time of each token request. */
   requests = []
   /** Errors that no fault explains. */
   errors = []
@@ -18,7 +18,6 @@ export class Page {
   user
   /** The route has answered 401 since the application last asked to connect. */
   wasRejected = false
-  signInsMs = []
   #world
   #session
   #library
@@ -68,7 +67,6 @@ export class Page {
     if (!['denied', 'idle'].includes(client.state.status)) client.disconnect()
     this.user = this.browser.user
     this.wasRejected = false
-    this.signInsMs.push(this.#world.time.nowMs)
     if (this.mode.source === 'fixed') void this.#authenticate().then(() => client.retry())
     else client.retry()
   }
@@ -130,10 +128,9 @@ export class Page {
   async #fetch({ body, signal }) {
     if (signal.aborted) throw signal.reason
     const { site } = this.browser
-    const request = { atMs: this.#world.time.nowMs, ...(body && JSON.parse(body)) }
     // Ends a loop, which would take long to simulate.
-    if (this.requests.push(request) > MOST_REQUESTS) return new Promise(() => undefined)
-    request.wasDenied = this.client?.state.status === 'denied'
+    if (this.requests.push(this.#world.time.nowMs) > MOST_REQUESTS)
+      return new Promise(() => undefined)
     const { user } = this.browser
     await sleep(site.delayMs())
     const answer = async () => {
@@ -142,9 +139,7 @@ export class Page {
     }
     const response = (await site.intercept()) ?? (await answer())
     await sleep(site.delayMs())
-    const wasOnline = this.client.state.status === 'online'
     if (signal.aborted) throw signal.reason
-    Object.assign(request, { status: response.status, wasOnline })
     this.wasRejected = response.status === 401
     return responseOf(response)
   }

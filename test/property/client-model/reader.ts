@@ -35,7 +35,7 @@ export class Reader {
   #isCaughtUp = false
   #statuses: string[] = []
   readonly #code = crypto.randomUUID()
-  /** Records an event for the comparison of two builds. */
+  /** Records a status or a denial. */
   readonly #note: (event: string) => void
   /** The last message of a `plain` reader, until a gap. */
   #last: number | undefined
@@ -163,7 +163,6 @@ export class Reader {
 
   #take(ledger: Ledger, number: number): void {
     const { published } = this.channel
-    this.#note(`#${published.indexOf(number)}`)
     this.newest = number
     if (this.style !== 'plain') return ledger.message(number)
     if (this.#last !== undefined && published.indexOf(number) !== published.indexOf(this.#last) + 1)

@@ -5,18 +5,11 @@
  *
  * - `--shrink` prints a shorter form of each such sequence.
  * - `--mode NAME` gives all pages one of the modes in `modes.ts`.
- * - `--commit C` checks the client of a commit instead.
- * - `--against C` also runs each sequence with that client, and exits with 1 at a difference that `differences.ts` does not explain.
  * - `--mutants` plants faults one at a time, and exits with 1 unless the model finds each.
  */
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { extractCommit } from '../../compatibility/support/commits.ts'
 import { ROOT } from '../../support/process.ts'
 import { buildClient } from './build.ts'
-import { Comparison } from './compare.ts'
 import { CLIENT_MUTANTS } from './mutants.ts'
 import { play, sequenceOf, shrunk } from './sequence.ts'
 
@@ -25,43 +18,26 @@ const { values } = parseArgs({
     count: { type: 'string', default: '2000' },
     seed: { type: 'string', default: '1' },
     mode: { type: 'string' },
-    commit: { type: 'string' },
-    against: { type: 'string' },
     shrink: { type: 'boolean', default: false },
     mutants: { type: 'boolean', default: false },
   },
 })
 const seeds = Array.from({ length: Number(values.count) }, (_, at) => Number(values.seed) + at)
 
-async function buildCommit(commit) {
-  const root = mkdtempSync(join(tmpdir(), 'respcast-client-'))
-  try {
-    extractCommit(commit, root)
-    return await buildClient(root)
-  } finally {
-    rmSync(root, { recursive: true })
-  }
-}
-
 async function passes() {
-  const build = await (values.commit ? buildCommit(values.commit) : buildClient(ROOT))
-  const old = values.against && (await buildCommit(values.against))
-  const comparison = new Comparison()
+  const build = await buildClient(ROOT)
   let failures = 0
   for (const seed of seeds) {
     const sequence = sequenceOf(seed, values.mode)
-    const { world, violation } = await play(sequence, build)
-    if (old)
-      comparison.add(seed, (await play({ ...sequence, waitsMs: world.waitsMs }, old)).world, world)
+    const { violation } = await play(sequence, build)
     if (!violation) continue
     failures++
     console.log(`seed ${seed}: ${violation}`)
     const fails = async (shorter) => (await play(shorter, build)).violation === violation
     if (values.shrink) console.log(JSON.stringify(await shrunk(sequence, fails)))
   }
-  if (old) console.log(comparison.report())
   console.log(`${seeds.length} sequences, ${failures} failed`)
-  return failures === 0 && comparison.unexplained.length === 0
+  return failures === 0
 }
 
 async function isCaught(mutant) {

@@ -172,10 +172,9 @@ export function sequenceOf(seed, mode) {
   return { setup, steps }
 }
 
-/** Runs a sequence to its end, and then a check. @returns The ended world, and the first violation. */
-export async function play({ setup, steps, waitsMs }, build) {
+/** Runs a sequence to its end, and then a check. @returns The first violation. */
+export async function play({ setup, steps }, build) {
   const world = new World(setup, build)
-  world.givenWaitsMs = waitsMs
   let violation
   try {
     for (const { name, args, pauseMs } of [...steps, { name: 'check', args: [] }]) {
@@ -190,7 +189,7 @@ export async function play({ setup, steps, waitsMs }, build) {
   } finally {
     await world.end()
   }
-  return { world, violation }
+  return { violation }
 }
 
 /** Removes each step without which a sequence still fails. */

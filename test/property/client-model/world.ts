@@ -55,13 +55,10 @@ export class World {
   /** The channels that a user has ever lost. */
   withdrawn = new Set()
   rechecked = new Set()
-  /** The events of each handle, for the comparison of two builds. */
+  /** The events of each handle. */
   traces = []
-  /** The times in which the token route was broken. */
-  faults = []
-  /** How much longer than usual each check has waited, and for a comparison, how long it must. */
-  waitsMs = []
-  givenWaitsMs
+  /** The token route has been broken at some time. */
+  wasFaulty = false
   #build
   #endFault
 
@@ -139,14 +136,8 @@ export class World {
     // Between two event streams, the denial for a recheck can precede the notice that explains it. The next token ends it.
     const mayBeDenied = () =>
       this.withdrawn.has(name) || (page.setup.sse && this.rechecked.has(name))
-    const isAllowed = () => page.user && this.faults.length === 0 && !mayBeDenied()
-    return (event) =>
-      void events.push({
-        event,
-        atMs: this.time.nowMs,
-        isAllowed: isAllowed(),
-        state: page.client?.state,
-      })
+    const isAllowed = () => page.user && !this.wasFaulty && !mayBeDenied()
+    return (event) => void events.push({ event, isAllowed: isAllowed() })
   }
 
   publish(channel, count) {
@@ -191,8 +182,7 @@ export class World {
   /** A page publishes. */
   send(page, name, retry) {
     const message = { page, name, retry, senders: [] }
-    const note = this.noter(page, `publish to ${name}`)
-    const settled = (outcome) => note((message.outcome = outcome))
+    const settled = (outcome) => (message.outcome = outcome)
     page.client.publish(name, this.sent.push(message) - 1, { retry }).then(
       () => settled('published'),
       (error) => settled(error.causeCode === 'UNKNOWN' ? 'unknown' : 'rejected'),
@@ -237,7 +227,7 @@ export class World {
     const only = (part, fault) => (name) => name.includes(part) && fault()
     const thrown = () => Promise.reject(new Error('no database'))
     this.endFault()
-    this.faults.push({ fromMs: this.time.nowMs, toMs: this.time.nowMs + ms })
+    this.wasFaulty = true
     Object.assign(
       site,
       {
