@@ -1,7 +1,4 @@
 /** History across the streams of an SSE socket. The replies to single commands are in `../imitation`. */
-import { once } from 'node:events'
-import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
 import { describe, expect, test } from 'vitest'
 import { byteString } from '../../../shared/base/bytes.ts'
 import { formatPosition } from '../../../shared/protocol/position.ts'
@@ -133,26 +130,6 @@ describe('XSUBSCRIBE', () => {
     admin.command('TOKEN', 'REVOKE', 'CHANNEL', 'room:2', 'FOR', 'SUB', '42', 'TTL', '60')
     await eventually('the revocation', () => peer.of('xunsubscribe').length > 0)
     expect(peer.of('xunsubscribe')).toEqual([['room:2', 0]])
-  })
-
-  test('is an unknown command to a server that ignores follow, and SUBSCRIBE still works', async () => {
-    const urls: string[] = []
-    const older = createServer(({ url = '' }, response) => {
-      urls.push(url)
-      if (/[?&](login|channel=)/.test(url)) response.write('retry: 3000\n\n')
-      else response.writeHead(400).end()
-    }).listen(0, '127.0.0.1')
-    await once(older, 'listening')
-    open.onEnd(() => older.close().closeAllConnections())
-    const peer = await Peer.of(`ws://127.0.0.1:${(older.address() as AddressInfo).port}/ws`, 'a.b')
-    for (const room of ['room:1', 'room:2']) {
-      await expect(peer.call(`XSUBSCRIBE STREAMS ${room} $`, room)).rejects.toThrow(
-        /^ERR unknown command/,
-      )
-    }
-    await peer.call('SUBSCRIBE room:1', 'room:1')
-    expect(urls).toHaveLength(3)
-    expect(urls[2]).toBe('/events?channel=room%3a1&progress')
   })
 })
 

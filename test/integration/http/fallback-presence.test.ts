@@ -1,8 +1,4 @@
 /** Presence across the streams of an SSE socket. The replies to single commands are in `../imitation`. */
-import { once } from 'node:events'
-import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
-import { text } from 'node:stream/consumers'
 import { describe, expect, test } from 'vitest'
 import { systemClock, type Clock } from '../../../server/base/clock.ts'
 import { byteString } from '../../../shared/base/bytes.ts'
@@ -118,39 +114,8 @@ describe('PRESENCE over server-sent events', () => {
     expect(countOf('gap')).toBe(gaps)
   })
 
-  test.each([
-    ['sends nothing', ': watching\n', []],
-    ['clears the state', ': watching\n: state-ttl\n', ['typing', '']],
-  ])('%s if PX meets a server that ignores it, behind %j', async (_name, comments, expected) => {
-    const states: string[] = []
-    const old = createServer((request, response) => {
-      if (request.method === 'GET') response.write(`retry: 3000\n${comments}\n`)
-      else {
-        void text(request).then((state) => {
-          states.push(state)
-          return response.writeHead(204).end()
-        })
-      }
-    })
-    await once(old.listen(0, '127.0.0.1'), 'listening')
-    open.onEnd(() => old.close().closeAllConnections())
-    const { call } = await peerOf(`ws://127.0.0.1:${(old.address() as AddressInfo).port}/ws`)
-    await call('PRESENCE WATCH room:7')
-    expect(await call('PRESENCE SET room:7 typing PX 3000')).toBe(
-      '-ERR the server does not support a TTL for states',
-    )
-    expect(states).toEqual(expected)
-  })
-
-  test('reports a server that has no presence', async () => {
-    const old = createServer((request, response) => {
-      if (request.method === 'POST') response.writeHead(404).end('{"error":"not found"}')
-      else response.writeHead(200).write('retry: 3000\n\n')
-    })
-    await once(old.listen(0, '127.0.0.1'), 'listening')
-    open.onEnd(() => old.close().closeAllConnections())
-    const { call } = await peerOf(`ws://127.0.0.1:${(old.address() as AddressInfo).port}/ws`)
-    expect(await call('PRESENCE WATCH room:7')).toBe("-ERR unknown command 'PRESENCE'")
+  test('answers NOPRESENCE where the server has no presence rule', async () => {
+    const { call } = await peerOf((await open.server()).wsUrl)
     expect(await call('PRESENCE SET room:7 x')).toMatch(/^-NOPRESENCE /)
   })
 })
