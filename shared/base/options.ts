@@ -14,17 +14,3 @@ export function optionNames(options: object): string[] {
   }
   return names
 }
-
-/**
- * Validates numeric options. JavaScript callers may pass numeric strings.
- *
- * @throws {TypeError} For one that is set, and is negative or not a number.
- */
-export function checkNumbers<Name extends string>(
-  options: { readonly [Key in NoInfer<Name>]?: number | undefined } | undefined,
-  ...names: Name[]
-): void {
-  for (const name of names)
-    if (!((options?.[name] ?? 0) >= 0))
-      throw new TypeError(`${name} must be a positive number or 0`)
-}
