@@ -52,10 +52,10 @@ async function openPage(window, { server }, options = {}) {
 /** Publishes numbers through `site.backend` until it is stopped. @returns Stops it, and returns the numbers. */
 function keepPublishing(site) {
   const numbers = []
-  let isRunning = true
-  onTestFinished(() => void (isRunning = false))
+  const stop = new AbortController()
+  onTestFinished(() => stop.abort())
   const loop = async () => {
-    while (isRunning) {
+    while (!stop.signal.aborted) {
       await site.backend.publish(ROOM, numbers.length)
       numbers.push(numbers.length)
       await sleep(25)
@@ -64,7 +64,10 @@ function keepPublishing(site) {
   }
   const done = loop()
   done.catch(() => {})
-  return () => ((isRunning = false), done)
+  return () => {
+    stop.abort()
+    return done
+  }
 }
 
 /** Erases a channel while the other gateway has its messages in the cache, and hears of the erasure late. */
