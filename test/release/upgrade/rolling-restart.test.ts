@@ -73,19 +73,23 @@ function keepPublishing(site) {
 /** Erases a channel while the other gateway has its messages in the cache, and hears of the erasure late. */
 async function expectErasure(from, to, command) {
   const channel = `room:${command}-at-${from.name}`
-  const follower = await LineConnection.open(to.server.port)
-  await follower.ask('HELLO', '3', 'AUTH', ...ADMIN)
-  await follower.follow(channel)
+  const follow = async () => {
+    const follower = await LineConnection.open(to.server.port)
+    await follower.ask('HELLO', '3', 'AUTH', ...ADMIN)
+    await follower.follow(channel, '0')
+    return follower
+  }
+  const follower = await follow()
   await from.server.run('PUBLISH', channel, 'secret')
   await expect.poll(() => follower.events, PATIENCE).toEqual(['secret'])
-  const read = () => to.server.run('XRANGE', channel, '-', '+')
-  const [[position]] = await read()
+  const [[position]] = await to.server.run('XRANGE', channel, '-', '+')
 
   to.link.hold('down')
   const released = sleep(1500).then(() => to.link.release())
   const args = command === 'XTRIM' ? ['MAXLEN', '0'] : [position]
   expect(await from.server.run(command, channel, ...args)).toBe(1)
-  expect(await read(), `after ${command} at ${from.name}`).toEqual([])
+  // Unlike XRANGE, a replay is served from the cache without a round trip to the upstream.
+  expect((await follow()).events, `after ${command} at ${from.name}`).toEqual([])
   await released
 }
 
