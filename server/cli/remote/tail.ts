@@ -30,10 +30,16 @@ export async function tail(
   const grant = isPattern ? channel : escapeGlob(channel)
   const mint = remote && !remote.isAdmin ? tokenSource('tail', [grant]) : undefined
   const token = await mint?.()
+  const refresh = (): void =>
+    void mint?.().then((next) => connection.write(encodeCommand(['AUTH', 'jwt', next])))
   const onNotice = ([kind, event]: readonly string[]): void => {
     if (kind === 'gap') report('the gateway may have missed messages')
-    if (kind === 'token' && event === 'expiring')
-      void mint?.().then((next) => connection.write(encodeCommand(['AUTH', 'jwt', next])))
+    if (kind === 'token' && event === 'expiring') refresh()
+    if (kind === 'token' && event === 'outdated') {
+      report('a recheck has outdated the token, so messages may be missed for a moment')
+      // Tokens are dated in whole seconds, so one from this second would be outdated too.
+      setTimeout(refresh, 1_000 - (Date.now() % 1_000)).unref()
+    }
   }
   const connection = new Connection(
     () => (remote ? destination.webSocket(remote, token) : destination.resp()),

@@ -175,6 +175,16 @@ test('tail outlives its token, also under a ceiling without patterns', async () 
   expect(tail.output()).toBe('hello\n')
 })
 
+test('tail goes on after a recheck of its channel', async () => {
+  const env = envOf(await start())
+  const tails = await Promise.all([startTail(env, 'news'), startTail(env, 'n*', '--pattern')])
+  expect((await commandWith(env, 'recheck-channel news')).code).toBe(0)
+  await vi.waitFor(async () => {
+    await commandWith(env, 'publish news hello')
+    for (const tail of tails) expect(tail.output()).toContain('hello\n')
+  }, 20_000)
+})
+
 test('a URL that ends in /admin takes the password of admin', async () => {
   const { adminPort } = await start()
   const url = await rewritingProxy((request) => {
