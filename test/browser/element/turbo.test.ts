@@ -88,6 +88,21 @@ describeInChromium('<respcast-channel> with Turbo', (browser) => {
     },
   )
 
+  test('shows the end of a session whose reload is redirected to another origin', async () => {
+    const slow = gate()
+    const site = await start({
+      async answer() {
+        await slow.pass()
+        const location = new URL('/other', site.page.url().replace('127.0.0.1', 'localhost')).href
+        return { status: 302, headers: { location } }
+      },
+    })
+    await slow.reached
+    site.user = null
+    slow.open()
+    await site.assertStatus('denied')
+  })
+
   test('gives Turbo nothing without the attribute', async () => {
     const site = await start({ attribute: '' })
     await site.assertStatus('live')

@@ -85,7 +85,11 @@ export async function fetchStream(url: string, rejected: () => unknown): Promise
     // Another origin would have to allow the header.
     ...(new URL(url, document.baseURI).origin === origin && { 'respcast-reload': 'true' }),
   }
-  const response = await fetch(url, { headers, cache: 'no-store' })
+  const response = await fetch(url, { headers, cache: 'no-store' }).catch((error: unknown) => {
+    // A redirect to a login page on another origin looks like a network failure.
+    rejected()
+    throw error
+  })
   if (isStream(response)) return response.text()
   const type = response.headers.get('content-type')
   if (response.redirected || [401, 403].includes(response.status)) rejected()
