@@ -18,7 +18,7 @@ import { presenceComments, readWatches } from '../presence/stream.ts'
 /** Time after which an EventSource comes back by itself, in ms; the close event of a stream may say otherwise. */
 const RETRY_MS = 3_000
 
-/** Opens a stream that follows channels. A server without history ignores `follow`, and clients detect that by its absence. */
+/** Opens a stream that follows channels. Clients treat a stream without it as failed. */
 const FOLLOWING = ': following\n'
 
 /** EventSource polyfills send one of these instead of `Last-Event-ID`, which would need a CORS preflight. */
