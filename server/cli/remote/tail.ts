@@ -6,6 +6,7 @@ import { encodeCommand } from '../../../shared/protocol/resp/command.ts'
 import { bytesOf, listOf, textOf } from '../../../shared/protocol/resp/shape.ts'
 import { isPush, type RespValue } from '../../../shared/protocol/resp/types.ts'
 import { withRemedies } from '../../api/remedies.ts'
+import { systemClock } from '../../base/clock.ts'
 import { jsonText, linesText } from '../terminal.ts'
 import type { Invocation } from './arguments.ts'
 import { Connection, NoResponse } from './connection.ts'
@@ -38,7 +39,7 @@ export async function tail(
     if (kind === 'token' && event === 'outdated') {
       report('a recheck has outdated the token, so messages may be missed for a moment')
       // Tokens are dated in whole seconds, so one from this second would be outdated too.
-      setTimeout(refresh, 1_000 - (Date.now() % 1_000)).unref()
+      systemClock.after(1_000 - (systemClock.wallMs() % 1_000), refresh)
     }
   }
   const connection = new Connection(
