@@ -77,7 +77,7 @@ function gateway(failing: Script) {
     ...{ clock, config, log, registry, atEndOfTurn: turn.atEndOfTurn },
     ...{ events: core.presence.events, local: core.presence.members },
     scheduler: new Scheduler(clock, turn.atEndOfTurn),
-    control: { self: { id: 'a', name: 'a' }, onFence() {} },
+    control: { isAdmitted: true, self: { id: 'a', name: 'a' }, onFence() {} },
     line: { connect, route() {}, budget: { historyBytes: (agreed) => agreed } },
   } as unknown as UpstreamStoreParts & PresenceParts
   const history = new UpstreamHistoryStore(parts)
