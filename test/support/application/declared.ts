@@ -29,10 +29,10 @@ export function printedLines() {
 /** A page with `authorize`, whose route is a function. `requests` has the channels of each request, and `failures` statuses to answer first. */
 export function openPage(url, route, user = 'ann', options = {}) {
   const [requests, failures] = [[], []]
-  const authorize = async ({ channels }) => {
+  const authorize = async ({ channels, guest }) => {
     requests.push(channels)
     if (failures.length > 0) throw new Error(`status ${failures.shift()}`)
-    return (await route(tokenRequest(channels, user))).text()
+    return (await route(tokenRequest(channels, user, { guest }))).text()
   }
   const client = connectBrowser(url, { authorize, ...options })
   client.on('error', () => undefined)
