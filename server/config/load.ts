@@ -92,7 +92,7 @@ export function loadSources(input: Sources, onMistake: OnMistake = raise): Loade
       if (!(error instanceof ConfigError)) throw error
       return onMistake(error)
     }
-    if (!directive || directive.effect === 'none') {
+    if (!directive || (directive.effect === 'none' && !directive.alwaysOn)) {
       withoutEffect.set(directive?.name ?? statement.name.toLowerCase(), statement.name)
     }
   }

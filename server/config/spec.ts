@@ -79,6 +79,8 @@ export interface Traits {
   readonly credential?: string
   /** Without effect, but its owner would believe something closed that stays open: refused, but for values that close nothing. */
   readonly closes?: Closing
+  /** A retired switch, whose behavior always applies. Only `no` is reported. */
+  readonly alwaysOn?: true
   /** Returns the reason why the words are refused, in Redis' text where Redis has one. */
   readonly check?: (words: readonly string[]) => Refusal | string | undefined
   /** In one argument, words are separated by single spaces, as in Redis: a doubled one holds an empty word. */

@@ -239,8 +239,9 @@ export function encodeNode(record: NodeRecord): string {
     applied,
     isDraining,
     isJoining: record.isJoining,
-    mergesRevocations: record.mergesRevocations,
-    mergesChannelRechecks: record.mergesChannelRechecks,
+    // 0.6.0 reads both announcements, and merges nothing beside a gateway that lacks them.
+    mergesRevocations: true,
+    mergesChannelRechecks: true,
     digests,
     clockSkewMs,
     differingUsers,

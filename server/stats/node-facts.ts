@@ -110,10 +110,7 @@ export function nodeFacts(
       registry.channelCount('shard') +
       registry.patternCount,
     isDraining: drain.isDraining,
-    // 0.6.0 reads both announcements, and merges nothing beside a gateway that lacks them.
-    mergesRevocations: config.boolean('token-merge-revocations') || undefined,
-    mergesChannelRechecks: config.boolean('token-merge-channel-rechecks') || undefined,
-    // 0.6.0 reads both digests too. It takes a missing `users` for other users, and holds back a deploy's edits.
+    // 0.6.0 reads both digests. It takes a missing `users` for other users, and holds back a deploy's edits.
     digests: { ...digests, keys: keysDigest(issuers), users: sharedUsers.digest },
     differingUsers: { names: sharedUsers.differing, count: sharedUsers.differing.length },
   }

@@ -51,10 +51,6 @@ tcp-token-limits yes
 # Let a page use 256 channels, each with presence.
 ${largePageLines().join('\n')}
 
-# Keep repeated sign-outs, removals and rechecks from accumulating.
-token-merge-revocations yes
-token-merge-channel-rechecks yes
-
 # Each of them is kept for the longest lifetime that a token may have. The default of 24 hours sustains 2.9 a second, and an hour 69.
 # Set this unless your tokens live longer. Those of respcast/backend live 15 minutes.
 # jwt-max-lifetime 3600

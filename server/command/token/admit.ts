@@ -18,21 +18,19 @@ interface Admission {
 
 /** Finds room for the records of one TOKEN REVOKE. @returns The quota that has none. */
 export function admit(server: Services, orders: readonly RevocationOrder[]): Admission | Quota {
-  const { config, sharedClock, tokens } = server
+  const { sharedClock, tokens } = server
   const table = tokens.revocations
-  const merges = config.boolean('token-merge-revocations')
-  const mergesRechecks = config.boolean('token-merge-channel-rechecks')
   const summaries: Summary[] = []
   const nowMs = Math.floor(sharedClock.wallMs())
   let atMs = nowMs
   table.shortenIfFull()
   for (const order of orders) {
     const quota = quotaOf(order)
-    const isMerged = isChannelRecheck(order) ? mergesRechecks : merges && isSubjectCutoff(order)
+    const isMerged = isChannelRecheck(order) || isSubjectCutoff(order)
     let summary = isMerged ? summaryOfRepeats(table, order, nowMs) : undefined
     if (!summary && table.usageOf(quota) >= 1) {
       if (isMerged) summary = summaryAtLimit(table, table.subjects.repeatsOf(order), nowMs)
-      if (merges && quota === 'routine') summary ??= summaryOfCrowded(table, nowMs)
+      if (quota === 'routine') summary ??= summaryOfCrowded(table, nowMs)
       if (!summary) return quota
     }
     if (summary) summaries.push(summary)

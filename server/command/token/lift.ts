@@ -16,7 +16,7 @@ import { finish, revokerOf } from './change.ts'
 
 const LIFT_NOT_DURABLE = 'MISCONF revocation is lifted but not durable'
 
-const MAY_BE_MERGED = '. If it was merged, it still applies: list the revocations again'
+const MAY_BE_MERGED = 'If it was merged, it still applies: list the revocations again'
 
 /** TOKEN UNREVOKE <id> [WAIT <n|ALL> <ms>]. */
 export function unrevoke(context: CommandContext, request: Request): void | Promise<Completion> {
@@ -53,11 +53,7 @@ function liftById(
 ): void | Promise<Completion> {
   const named = context.server.tokens.revocations.get(id)
   if (named) return takeBack(context, [named], wait)
-  const { config } = context.server
-  const merges =
-    config.boolean('token-merge-revocations') || config.boolean('token-merge-channel-rechecks')
-  const hint = merges ? MAY_BE_MERGED : ''
-  context.reply.error(`ERR No active revocation with id ${id}${hint}`)
+  context.reply.error(`ERR No active revocation with id ${id}. ${MAY_BE_MERGED}`)
 }
 
 /** TOKEN LIFT <target> [<option> ...]. */

@@ -12,7 +12,6 @@ export const TOKEN_DEFAULTS = {
   'jwt-issuer': 'respcast',
   'jwt-audience': 'respcast',
   'tcp-token-limits': 'yes',
-  'token-merge-revocations': 'yes',
 } as const
 
 const OTHER_KEYS = [

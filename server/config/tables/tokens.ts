@@ -185,14 +185,6 @@ export const TOKENS = {
     'Allow `acl-pubsub-default allchannels` with a public WebSocket listener.',
   ),
   'token-log-file': string('token.log', 'Revocation log, in `dir`.', STATE_FILE),
-  'token-merge-revocations': boolean(
-    'no',
-    "Merge a user's earlier sign-outs and removals, so that repeats do not accumulate. Merged ones cannot be undone separately.",
-  ),
-  'token-merge-channel-rechecks': boolean(
-    'no',
-    'Merge the earlier rechecks of a channel in the same way.',
-  ),
   'token-audit-file': string(
     'token-audit.log',
     'Audit log of who revoked what and why, in `dir`. The logs of other administrative commands are beside it.',

@@ -57,6 +57,7 @@ export function valueWarnings(
     ...wordWarnings(writtenWords(settings)),
     ...replacedLists(settings),
     ...unusedGroupRoles(settings),
+    ...ignoredSwitches(settings),
     ...durationWarnings(settings),
     ...ruleWarnings(settings, families),
     ...hookWarnings(settings),
@@ -182,6 +183,12 @@ function replacedLists(settings: Settings): ValueWarning[] {
       'Put all items on one line.'
     return { directive: name, text }
   })
+}
+
+function ignoredSwitches(settings: Settings): ValueWarning[] {
+  return DIRECTIVES.filter(({ name, alwaysOn }) => alwaysOn && settings.value(name) === false).map(
+    ({ name }) => ({ directive: name, text: 'no has no effect: it is always on. Remove it.' }),
+  )
 }
 
 function unusedGroupRoles(settings: Settings): ValueWarning[] {

@@ -35,10 +35,6 @@ export interface NodeRecord {
   readonly isDraining: boolean
   /** It has not read the shared state yet, and serves only after a heartbeat without this flag. */
   readonly isJoining?: true | undefined
-  /** It has `token-merge-revocations yes`. Only written, and absent from the records of peers. */
-  readonly mergesRevocations?: true | undefined
-  /** It has `token-merge-channel-rechecks yes`. Only written too. */
-  readonly mergesChannelRechecks?: true | undefined
   /** SHA-256, 16 digits, of its issuers and of its settings about the ACL, with a suffix for publish hooks: gateways of one namespace have the same. */
   readonly digests: {
     readonly issuers: string

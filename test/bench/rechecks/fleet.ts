@@ -51,7 +51,6 @@ export async function withFleet<Result>(
         `jwt-audience ${AUD}`,
         `jwt-secret ${SECRET.toString()}`,
         'jwt-max-token-size 32kb',
-        'token-merge-revocations yes',
         `upstream redis://127.0.0.1:${valkey.port}`,
       ]
       writeFileSync(file, `${lines.join('\n')}\n`)

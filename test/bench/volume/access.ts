@@ -67,7 +67,6 @@ export const ACCESS_ROWS: readonly Row[] = [
     name: 'signOut: ten for each user, with compaction',
     size: 25_000,
     unit: 'calls',
-    directives: ['token-merge-revocations yes'],
     prepare: async (bed, size) => () => revoke(bed, size, (at) => `SUB gone-${at % (size / 10)}`),
   },
   {

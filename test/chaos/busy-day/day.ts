@@ -62,8 +62,6 @@ export async function runDay(plan: Plan, onSample: (sample: Sample) => void): Pr
   const logPath = join(dir, 'token.log')
   const directives = {
     'jwt-max-lifetime': `${lifetimeSeconds}`,
-    'token-merge-revocations': 'yes',
-    'token-merge-channel-rechecks': 'yes',
     'token-log-file': logPath,
     'token-audit-file': join(dir, 'token-audit.log'),
     'auth-failure-delay': '0',

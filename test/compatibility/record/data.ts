@@ -27,7 +27,7 @@ async function recordStandalone(
   options: DirectoryOptions,
 ): Promise<void> {
   const dir = newFolder(recording)
-  createDataDirectory(dir, { ...options, hasHistory: true, merges: true })
+  createDataDirectory(dir, { ...options, hasHistory: true })
   const server = await startProcess(recording.root, { dir })
   await playScenario([server])
   await server.run('CONFIG', 'SET', ...Object.entries(SETTINGS).flat())
@@ -47,7 +47,7 @@ async function recordGateways(
     const dirs = [newFolder(recording), newFolder(recording)] as const
     const servers: Server[] = []
     for (const [at, dir] of dirs.entries()) {
-      createDataDirectory(dir, { ...options, hasHistory: true, merges: true, expires: true })
+      createDataDirectory(dir, { ...options, hasHistory: true, expires: true })
       const { root } = recording
       servers.push(
         await startProcess(root, { dir, upstreamPort: upstream.port, name: `gw-${at + 1}` }),

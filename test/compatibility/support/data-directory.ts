@@ -35,8 +35,6 @@ export interface DirectoryOptions {
   readonly hasHistory?: boolean | undefined
   /** There is a rule whose channels expire during a test. */
   readonly expires?: boolean
-  /** Repeated sign-outs, removals and rechecks are merged. */
-  readonly merges?: boolean
   /** The public listener serves `/admin`, behind a proxy on loopback. */
   readonly exposesAdmin?: boolean | undefined
 }
@@ -62,7 +60,6 @@ export function createDataDirectory(dir: string, options: DirectoryOptions = {})
     ...(options.signed ? ['upstream-control-key-file control.key'] : []),
     ...(options.hasHistory ? HISTORY_AND_PRESENCE : []),
     ...(options.expires ? [BRIEF_RULE] : []),
-    ...(options.merges ? ['token-merge-revocations yes', 'token-merge-channel-rechecks yes'] : []),
     ...(options.exposesAdmin ? [`http-admin-users ${ADMIN[0]}`, 'trusted-proxies 127.0.0.1'] : []),
   ])
   for (const alias of ['default', ...NAMED_ISSUERS]) write(`${alias}.key`, [issuerSecret(alias)])

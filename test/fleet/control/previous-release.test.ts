@@ -6,9 +6,8 @@ import { RealFleet } from '../../support/upstream/real-fleet.ts'
 
 test('the records of a gateway have the fields that 0.6.0 reads', async () => {
   const fleet = await RealFleet.start()
-  const merging = { 'token-merge-revocations': 'yes', 'token-merge-channel-rechecks': 'yes' }
   await fleet.add('a', {
-    directives: { ...merging, history: [['room:*']], user: [['app', 'on', '>pw']] },
+    directives: { history: [['room:*']], user: [['app', 'on', '>pw']] },
   })
   const valuesOf = async (key: string) =>
     itemsOf(await fleet.upstream.ask('HVALS', key)).map(textOf)

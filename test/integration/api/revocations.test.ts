@@ -49,7 +49,8 @@ test.each(['rotated files', 'memory'])(
       { action: 'revoke', reason: 'spam' },
     ])
     const ids = entries.slice(0, 398).map(({ id }) => id)
-    expect(Math.max(...ids) - Math.min(...ids)).toBe(397)
+    // Each call also takes an id for the record that merges the earlier ones.
+    expect(Math.max(...ids) - Math.min(...ids)).toBe(2 * 397)
     expect((await app.respcast.audit({ moderation: true })).entries).toHaveLength(3)
   },
 )

@@ -37,7 +37,7 @@ async function start(number: number, entries: Register[][], crashedLog?: string)
     appendFileSync(path, '000001')
   }
   const control = new FakeControl()
-  const directives = { 'token-log-file': path, 'token-merge-revocations': 'yes' }
+  const directives = { 'token-log-file': path }
   const core = new TestCore(directives, undefined, undefined, undefined, () => number, control)
   const table = core.tokens.revocations
   await core.openRevocations(false)

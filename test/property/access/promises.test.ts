@@ -39,7 +39,6 @@ async function play(seed, plant) {
     skewsMs: [[0], [0, -3000], [3000, 0], [-2000, 2000], [4000]][seed % 5],
     directives: {
       'ws-revocation': seed % 2 ? 'close' : 'unsubscribe',
-      'token-merge-channel-rechecks': 'yes',
     },
     route: { grants: () => ({ lifetimeSeconds: isBusy ? SHORT_SECONDS : 900 }) },
   })

@@ -132,7 +132,6 @@ export class Site {
       'jwt-audience': AUD,
       'token-log-file': '',
       'token-audit-file': '',
-      'token-merge-revocations': 'yes',
       history: 'doc:*',
       presence: 'room:*',
       ...this.#directives,

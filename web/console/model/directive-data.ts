@@ -139,8 +139,6 @@ export const EFFECTIVE: readonly Row[] = [
   ["placeholder-separators","text",":","start","Characters that are not allowed in the value of a role placeholder."],
   ["allow-public-allchannels","yes, no","no","live","Allow acl-pubsub-default allchannels with a public WebSocket listener."],
   ["token-log-file","text","token.log","start","Revocation log, in dir."],
-  ["token-merge-revocations","yes, no","no","live","Merge a user's earlier sign-outs and removals, so that repeats do not accumulate. Merged ones cannot be undone separately."],
-  ["token-merge-channel-rechecks","yes, no","no","live","Merge the earlier rechecks of a channel in the same way."],
   ["token-audit-file","text","token-audit.log","start","Audit log of who revoked what and why, in dir. The logs of other administrative commands are beside it."],
   ["token-audit-to-log","yes, no","no","live","Also write revocations to the server's log, like other administrative commands."],
   ["token-audit-max","memory, 4096..2^63-1","64mb","live","Size at which each audit log is rotated."],
@@ -424,4 +422,6 @@ export const IGNORED: readonly Group[] = [["Respcast stores no keys.", [
   ["tls-session-cache-size","20480","kept"],
 ]], ["Respcast has retired these directives of its own. Remove them from your configuration.", [
   ["warm-up","yes","fixed"],
+  ["token-merge-revocations","yes","kept"],
+  ["token-merge-channel-rechecks","yes","kept"],
 ]]]

@@ -232,7 +232,7 @@ test("the token route passes the handler's second argument to user", async () =>
   expect(await ask(server, 'POST /token')).toBe('401')
 })
 
-test('tokens live at most an hour, and rechecks are merged, unless directives say otherwise', async () => {
+test('rechecks are merged, and tokens live at most an hour unless a directive says otherwise', async () => {
   const long = { lifetimeSeconds: 3601 }
   const { respcast } = application()
   await expect(respcast.token('ann', long)).rejects.toThrow('3600')
@@ -242,9 +242,8 @@ test('tokens live at most an hour, and rechecks are merged, unless directives sa
     return revocations.filter((each) => JSON.stringify(each).includes(channel)).length
   }
   expect(await recordsOf('room:1')).toBeLessThan(20)
-  const directives = { 'jwt-max-lifetime': 7200, 'token-merge-channel-rechecks': false }
+  const directives = { 'jwt-max-lifetime': 7200 }
   embed({ channels, directives })
-  expect(await recordsOf('room:2')).toBe(20)
   expect(await respcast.token('ann', long)).toMatch(/^ey/)
 })
 

@@ -155,8 +155,8 @@ describe('TOKEN UNREVOKE at one of several gateways', () => {
     const id = IDS_PER_NODE + 1
     expect(await ask(['TOKEN', 'UNREVOKE', String(id)], () => control.commitNext())).toBe('+OK\r\n')
     expect(control.requests[1]?.changes).toEqual([{ key: `r:${id}`, value: undefined }])
-    expect(await ask(['TOKEN', 'UNREVOKE', String(id)], () => {})).toBe(
-      `-ERR No active revocation with id ${id}\r\n`,
+    expect(await ask(['TOKEN', 'UNREVOKE', String(id)], () => {})).toContain(
+      `-ERR No active revocation with id ${id}.`,
     )
   })
 

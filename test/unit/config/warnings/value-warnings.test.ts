@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { RETIRED_WITHOUT_EFFECT } from '../../../../server/config/tables/retired.ts'
 import { valueWarnings } from '../../../../server/config/warnings/value-warnings.ts'
 import { configOfFile } from '../support.ts'
 
@@ -69,3 +70,14 @@ test.each([
 test('a list that another source overrides gets no warning', () => {
   expect(valueWarnings(configOfFile('jwt-audience a', ['--jwt-audience', 'b']))).toEqual([])
 })
+
+test.each(Object.entries(RETIRED_WITHOUT_EFFECT).filter(([, { alwaysOn }]) => alwaysOn))(
+  'the retired switch %s loads, and only no is reported',
+  (name) => {
+    const [on, off] = ['yes', 'no'].map((value) => configOfFile(`${name} ${value}`))
+    expect([on.withoutEffect, valueWarnings(on)]).toEqual([[], []])
+    expect(valueWarnings(off)).toEqual([
+      { directive: name, text: expect.stringContaining('always on') },
+    ])
+  },
+)

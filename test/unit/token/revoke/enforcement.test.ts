@@ -171,7 +171,7 @@ describe('TOKEN REVOKE of identities', () => {
     expect(await login(server.connect(), tokenFor({}))).toBe(REVOKED)
     expect(await token('UNREVOKE 1')).toBe('+OK\r\n')
     expect(await login(server.connect(), tokenFor({}))).toBe('+OK\r\n')
-    expect(await token('UNREVOKE 1')).toBe('-ERR No active revocation with id 1\r\n')
+    expect(await token('UNREVOKE 1')).toContain('-ERR No active revocation with id 1.')
     expect(await token('UNREVOKE x')).toBe('-ERR value is not an integer or out of range\r\n')
   })
 

@@ -5,26 +5,23 @@ import { COMMITTED, coreWithControl, nodeRecord } from '../../../support/upstrea
 import { NOW, tokenFor } from '../../../support/token/tokens.ts'
 import { closeOf, login, revocable } from './support.ts'
 
-const MERGING = { 'token-merge-revocations': 'yes' }
-const RECHECKS = { 'token-merge-channel-rechecks': 'yes' }
 const REVOKED = '-WRONGPASS token revoked\r\n'
 
 test.each([
-  ['SUB 42', 'yes', 2],
-  ['SUB jwt:42', 'yes', 4],
-  ['CHANNEL room FOR SUB 42 BEFORE NOW', 'yes', 2],
-  ['SUB 42', 'no', 9],
-  ['SUB 42 HARD TTL 60', 'yes', 9],
-  ['SUB 42 PERSIST', 'yes', 9],
-  [`SUB 42 BEFORE ${(NOW + 60) * 1000}`, 'yes', 9],
-])('nine times %s, with merging %s, keep %i records', async (line, merges, size) => {
-  const { server, token } = revocable({ 'token-merge-revocations': merges })
+  ['SUB 42', 2],
+  ['SUB jwt:42', 4],
+  ['CHANNEL room FOR SUB 42 BEFORE NOW', 2],
+  ['SUB 42 HARD TTL 60', 9],
+  ['SUB 42 PERSIST', 9],
+  [`SUB 42 BEFORE ${(NOW + 60) * 1000}`, 9],
+])('nine times %s keep %i records', async (line, size) => {
+  const { server, token } = revocable()
   for (let i = 0; i < 9; i++) await token(`REVOKE ${line}`)
   expect(server.tokens.revocations.size).toBe(size)
 })
 
 test('other issuers, channels and directions are not repeats', async () => {
-  const { server, token } = revocable(MERGING)
+  const { server, token } = revocable()
   const lines = [
     'SUB 42',
     'SUB 42 FROM default',
@@ -37,7 +34,7 @@ test('other issuers, channels and directions are not repeats', async () => {
 })
 
 test('a merged call survives its own undo, that of the newest, and a step of the clock', async () => {
-  const { server, token } = revocable(MERGING)
+  const { server, token } = revocable()
   for (let i = 0; i < 2; i++) await token('REVOKE SUB 42')
   server.clock.stepWall(100_000_000)
   await token('REVOKE SUB 42')
@@ -49,7 +46,7 @@ test('a merged call survives its own undo, that of the newest, and a step of the
 })
 
 test("at the limit, a user's earlier removals become a sign-out that spares later tokens", async () => {
-  const { server, token, session } = revocable(MERGING)
+  const { server, token, session } = revocable()
   const table = server.tokens.revocations
   vi.spyOn(table, 'usageOf').mockImplementation(() => table.size / 3)
   const [old, fresh] = [await session(undefined, { iat: NOW - 10 }), await session()]
@@ -78,31 +75,28 @@ test('the log warns once before the limit', async () => {
 
 const recheck = (channel) => `REVOKE CHANNEL ${channel} BEFORE NOW PURPOSE RECHECK`
 
-test.each([
-  [RECHECKS, 6],
-  [MERGING, 1_500],
-])('1,500 rechecks of three channels, with %j, keep %i records', async (directives, size) => {
-  const { server, token, session } = revocable(directives)
+test('1,500 rechecks of three channels keep six records, even with the retired switch off', async () => {
+  const { server, token, session } = revocable({ 'token-merge-channel-rechecks': 'no' })
   for (let at = 0; at < 1_500; at++) {
     server.clock.advance(1)
     await token(recheck(`doc:${at % 3}`))
   }
-  expect(server.tokens.revocations.size).toBe(size)
+  expect(server.tokens.revocations.size).toBe(6)
   const client = await session({ channels: ['doc:*'] }, { iat: NOW + 1.49 })
   const replies = [0, 1, 2, 3].map((at) => client.send('PUBLISH', `doc:${at}`, 'x')[0])
   expect(replies.join('')).toBe('---:')
 })
 
 test("a channel's rechecks absorb no other revocation of that name", async () => {
-  const { server, token } = revocable({ ...MERGING, ...RECHECKS })
+  const { server, token } = revocable()
   const others = ['SUB 42', 'CHANNEL 42', 'CHANNEL 42 FOR SUB 42', 'CHANNEL 42 FOR ROLE 42']
   for (const line of others) await token(`REVOKE ${line} BEFORE NOW`)
   for (let at = 0; at < 5; at++) await token(recheck('42'))
   expect(server.tokens.revocations.size).toBe(others.length + 2)
 })
 
-test('a gateway merges by its own directives, whatever its peers have', async () => {
-  const { server, control } = coreWithControl({ ...MERGING, ...RECHECKS })
+test('a gateway merges beside its peers', async () => {
+  const { server, control } = coreWithControl()
   control.nodes = [{ ...nodeRecord(), leaseEndsMs: Infinity }]
   control.commit = async () => COMMITTED
   for (let at = 0; at < 5; at++)
@@ -122,7 +116,7 @@ describe.each([
     ['a slightly later', 500, [62, 0]],
     ['the same', 0, Array(90).fill(1)],
   ])('and %s time give a provisional token no more time (%#)', async (_, shiftMs, waits) => {
-    const directives = { ...MERGING, ...RECHECKS, 'auth-failure-delay': '0' }
+    const directives = { 'auth-failure-delay': '0' }
     const { server, token, session } = revocable(directives)
     await token(`REVOKE ${words} BEFORE ${NOW * 1000}`)
     const repeat = () => token(`REVOKE ${words} BEFORE ${NOW * 1000 + shiftMs}`)
@@ -141,7 +135,7 @@ describe.each([
 })
 
 test('making room at the limit revives no provisional token', async () => {
-  const { server, token, session } = revocable(MERGING)
+  const { server, token, session } = revocable()
   const table = server.tokens.revocations
   vi.spyOn(table, 'usageOf').mockImplementation(() => table.size / 3)
   for (const room of 'abc') {
@@ -155,7 +149,7 @@ test('making room at the limit revives no provisional token', async () => {
 })
 
 test('repeats from a slow clock are merged at once', async () => {
-  const { server, token } = revocable(MERGING)
+  const { server, token } = revocable()
   for (let at = 0; at < 5; at++) {
     server.clock.advance(1_000)
     await token(`REVOKE SUB 42 BEFORE ${server.clock.wallMs() - 20_000}`)
@@ -164,7 +158,7 @@ test('repeats from a slow clock are merged at once', async () => {
 })
 
 test('at the limit, repeats from a slow clock still make room for each other', async () => {
-  const { server, token } = revocable(MERGING)
+  const { server, token } = revocable()
   const table = server.tokens.revocations
   vi.spyOn(table, 'usageOf').mockImplementation(() => table.size / 2)
   for (let at = 0; at < 20; at++) {

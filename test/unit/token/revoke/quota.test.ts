@@ -127,7 +127,7 @@ test.each([
 )
 
 test('merged repeats cause no warning', async () => {
-  const { server, token } = revocable({ 'token-merge-revocations': 'yes' })
+  const { server, token } = revocable()
   for (let at = 0; at < 2_000; at++) await token(`REVOKE SUB ${at % 10}`)
   expect(server.tokens.revocations.watch.warning).toBeUndefined()
 })
