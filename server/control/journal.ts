@@ -43,8 +43,6 @@ export interface Journal {
   readonly local: LocalState
   /** Moves the registers that need only their stamp from {@link kept} to `stamps`, so that they are not in memory twice. */
   useStamps?(stamps: Stamps): void
-  /** Drops a register from the next compaction, if it is a deletion. */
-  forgetDeletion?(key: string): void
   /** Settles after the fsync. Never rejects. @returns False where it could not be written. */
   append(registers: readonly Register[], position: Position): Promise<boolean>
   /**

@@ -209,9 +209,6 @@ export class SharedControl implements Control, ControlUser {
       isFirst: () => this.#roster.live.every(({ number }) => number > this.#number),
       hasJoiningPeer: () => this.#roster.live.some(({ isJoining }) => isJoining),
       forget: (keys) => store.forget(keys),
-      nowMs: () => this.upstreamMs,
-      forgetsLifts: settings.boolean('upstream-share-memory'),
-      journal,
     })
     this.share(marksPart(this.#marks))
     line.attach(this)

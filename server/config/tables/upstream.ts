@@ -82,7 +82,7 @@ export const UPSTREAM = {
   ),
   'upstream-share-memory': boolean(
     'no',
-    "Leaves most of the upstream's `maxmemory` to your application: history grows to at most a fifth, and publish ids to a tenth, unless you set their limits. Lifted revocations are forgotten after 30 days. With `no`, only a default limit that does not fit into `maxmemory` is lowered.",
+    "Leaves most of the upstream's `maxmemory` to your application: history grows to at most a fifth, and publish ids to a tenth, unless you set their limits. With `no`, only a default limit that does not fit into `maxmemory` is lowered.",
     AT_START,
   ),
   'upstream-reserve-memory': boolean(

@@ -1,5 +1,4 @@
 import type { Ledger } from './ledger.ts'
-import type { Journal } from '../journal.ts'
 import type { SharedPart } from '../part.ts'
 import { splitKey } from '../register.ts'
 
@@ -15,18 +14,7 @@ const BATCH_KEYS = 500
 /** A joining gateway delays no more keys than this, in case it never finishes. */
 const MAX_DELAYED_KEYS = 100_000
 
-/** In a shared upstream, a lift is remembered for 30 days. A gateway whose disk is older brings the revocation back, which opens nothing. */
-const DELETION_MS = 30 * 86_400_000
-
-/** Lower versions are counters in data stored by an early release, and say nothing about a deletion's age. */
-const FIRST_TIME_MS = 1e12
-
 interface ForgettingHost {
-  readonly journal: Pick<Journal, 'forgetDeletion'>
-  /** By the upstream's clock. */
-  readonly nowMs: () => number
-  /** Otherwise lifts are kept for good, so that a disk of any age can return. */
-  readonly forgetsLifts: boolean
   readonly ledger: Ledger
   readonly parts: ReadonlyMap<string, SharedPart>
   /** The uuids of this gateway's entries that may not have come back from the log. */
@@ -60,7 +48,7 @@ export class Forgetting {
       if (this.#found.has(key) || !this.#isDropped(key)) continue
       // When a value ends depends on the configuration, so only one gateway decides that for the upstream.
       if (isFirst()) this.#found.add(key)
-      else this.#forgetHere(key)
+      else ledger.forget(key)
     }
     // A gateway that reads the state starts over if it shrinks meanwhile.
     if (this.#isRunning || (hasJoiningPeer() && this.#found.size < MAX_DELAYED_KEYS)) return
@@ -77,29 +65,22 @@ export class Forgetting {
   }
 
   async #forgetDue(): Promise<void> {
-    const { unsettled, isCurrent, forget } = this.#host
+    const { ledger, unsettled, isCurrent, forget } = this.#host
     const { keys, after } = this.#due
     const waiting = unsettled()
     if (after.some((uuid) => waiting.has(uuid))) return
     while (keys.length > 0 && isCurrent()) {
       const batch = keys.splice(-BATCH_KEYS).filter((key) => this.#isDropped(key))
-      for (const key of batch) this.#forgetHere(key)
+      for (const key of batch) ledger.forget(key)
       if (batch.length > 0) await forget(batch)
     }
   }
 
-  #forgetHere(key: string): void {
-    this.#host.ledger.forget(key)
-    this.#host.journal.forgetDeletion?.(key)
-  }
-
+  /** A lift is kept for good, or a gateway with an old disk would bring the revocation back. */
   #isDropped(key: string): boolean {
-    const { ledger, parts, nowMs, forgetsLifts } = this.#host
+    const { ledger, parts } = this.#host
     const [prefix, name] = splitKey(key)
     const part = parts.get(prefix)
-    if (part?.forgets !== true || part.valueOf(name) !== undefined) return false
-    if (ledger.hasValue(key)) return true
-    const deletedMs = ledger.stampOf(key)?.version ?? 0
-    return forgetsLifts && deletedMs >= FIRST_TIME_MS && deletedMs < nowMs() - DELETION_MS
+    return part?.forgets === true && part.valueOf(name) === undefined && ledger.hasValue(key)
   }
 }

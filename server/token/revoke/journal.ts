@@ -155,10 +155,6 @@ export class RegisterJournal implements Journal {
     this.#deletions.delete(keyOf(id))
   }
 
-  forgetDeletion(key: string): void {
-    if (this.#deletions.delete(key)) this.#registers.delete(key)
-  }
-
   /**
    * The entries from which all of this can be read again. Registers of revocations that are neither in force nor remembered are
    * forgotten: they have ended.

@@ -15,8 +15,6 @@ test.each(['its replacement is uncommitted', 'a gateway joins', 'this gateway is
     const part = Object.assign(new FakePart('r'), { takeDropped: () => dropped.splice(0) })
     const forgetting = new Forgetting({
       ledger,
-      journal: {},
-      nowMs: () => Date.now(),
       parts: new Map([['r', part]]),
       unsettled: () => new Set(now === 'its replacement is uncommitted' ? ['b'] : []),
       hasJoiningPeer: () => now === 'a gateway joins',
@@ -33,47 +31,27 @@ test.each(['its replacement is uncommitted', 'a gateway joins', 'this gateway is
   },
 )
 
-test.each([
-  [true, ['r:old']],
-  [false, []],
-])(
-  'with forgetsLifts %s, it forgets %j of two lifts and a deleted user',
-  async (forgetsLifts, forgotten) => {
-    const nowMs = 1_800_000_000_000
-    const ledger = new Ledger()
-    for (const [key, days] of [
-      ['r:old', 31],
-      ['r:recent', 29],
-      ['u:old', 31],
-    ] as const)
-      ledger.take({ key, version: nowMs - days * 86_400_000, uuid: 'a', value: undefined })
-    const [atUpstream, inJournal]: string[][] = [[], []]
-    await new Forgetting({
-      ledger,
-      journal: { forgetDeletion: (key) => void inJournal.push(key) },
-      nowMs: () => nowMs,
-      forgetsLifts,
-      parts: new Map(['r', 'u'].map((prefix) => [prefix, new FakePart(prefix)])),
-      unsettled: () => new Set(),
-      hasJoiningPeer: () => false,
-      isCurrent: () => true,
-      isFirst: () => true,
-      forget: async (keys) => void atUpstream.push(...keys),
-    }).run()
-    expect([atUpstream, inJournal, ledger.size]).toEqual([
-      forgotten,
-      forgotten,
-      3 - forgotten.length,
-    ])
-  },
-)
+test('a lift and a deleted user are kept, however old they are', async () => {
+  const ledger = new Ledger()
+  for (const key of ['r:old', 'u:old'])
+    ledger.take({ key, version: Date.now() - 400 * 86_400_000, uuid: 'a', value: undefined })
+  const forgotten: string[] = []
+  await new Forgetting({
+    ledger,
+    parts: new Map(['r', 'u'].map((prefix) => [prefix, new FakePart(prefix)])),
+    unsettled: () => new Set(),
+    hasJoiningPeer: () => false,
+    isCurrent: () => true,
+    isFirst: () => true,
+    forget: async (keys) => void forgotten.push(...keys),
+  }).run()
+  expect([forgotten, ledger.size]).toEqual([[], 2])
+})
 
 test('ended registers are forgotten also if more than 200 end each second', async () => {
   const ledger = new Ledger()
   const forgetting = new Forgetting({
     ledger,
-    journal: {},
-    nowMs: () => Date.now(),
     parts: new Map([['r', new FakePart('r')]]),
     unsettled: () => new Set(),
     hasJoiningPeer: () => false,
