@@ -45,9 +45,6 @@ jwt-secret-file ${SECRET}
 # add them to the users ${CEILING} and backend in ${USERS}.
 jwt-ceiling ${CEILING}
 
-# A token has the rate limits of a WebSocket on the RESP port too.
-tcp-token-limits yes
-
 # Let a page use 256 channels, each with presence.
 ${largePageLines().join('\n')}
 

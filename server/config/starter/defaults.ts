@@ -11,7 +11,6 @@ export const TOKEN_DEFAULTS = {
   ...LARGE_PAGES,
   'jwt-issuer': 'respcast',
   'jwt-audience': 'respcast',
-  'tcp-token-limits': 'yes',
 } as const
 
 const OTHER_KEYS = [

@@ -169,7 +169,7 @@ export const LIMITS = {
     'Payloads of at least this size are shared among subscribers. Smaller ones are copied.',
   ),
   'tcp-token-limits': boolean(
-    'no',
+    'yes',
     'Applies ws-command-rate, ws-publish-rate, ws-input-rate and ws-max-connections-per-user to token sessions over RESP too.',
   ),
   'tcp-max-subscriptions': integer(

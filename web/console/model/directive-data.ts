@@ -194,7 +194,7 @@ export const EFFECTIVE: readonly Row[] = [
   ["maxmemory-clients","memory or percent","0","live","Total client memory above which the largest clients are evicted. 0 is unlimited."],
   ["maxmemory","memory, 0..2^64-1","0","live","Base for percentages in maxmemory-clients. It limits nothing else."],
   ["min-string-size-avoid-copy-reply","memory, 0..2^63-1","64kb","live","Payloads of at least this size are shared among subscribers. Smaller ones are copied."],
-  ["tcp-token-limits","yes, no","no","live","Applies ws-command-rate, ws-publish-rate, ws-input-rate and ws-max-connections-per-user to token sessions over RESP too."],
+  ["tcp-token-limits","yes, no","yes","live","Applies ws-command-rate, ws-publish-rate, ws-input-rate and ws-max-connections-per-user to token sessions over RESP too."],
   ["tcp-max-subscriptions","0..2^31-1","0","live","Maximum channels, shard channels, followed channels and watched rooms per TCP client. 0 is unlimited."],
   ["tcp-max-patterns","0..2^31-1","0","live","Maximum patterns per TCP client. 0 is unlimited."],
   ["tcp-max-channel-length","memory, 0..2^63-1","0","live","Maximum channel name length for TCP clients. 0 is unlimited."],
