@@ -1,3 +1,4 @@
+import { issuersOf, loginBytes } from '../config/issuers.ts'
 import type { Settings } from '../config/settings.ts'
 import { ParserPool } from '../resp/request-parser.ts'
 import { thresholdOf } from './public-limits.ts'
@@ -75,7 +76,8 @@ export function transportLimits(settings: Settings): TransportLimits {
         maxBulkBytes: now.memory('proto-max-bulk-len'),
         maxArguments: MOST_ARGUMENTS,
         maxCommandBytes: Number.POSITIVE_INFINITY,
-        maxTokenBytes: now.memory('jwt-max-token-size'),
+        // Without tokens, the limit before login is that of Redis.
+        ...(issuersOf(now).length > 0 && { maxTokenBytes: now.memory('jwt-max-token-size') }),
       })),
     ),
     webSocketParsers: new ParserPool(
@@ -83,7 +85,8 @@ export function transportLimits(settings: Settings): TransportLimits {
         maxBulkBytes: now.memory('proto-max-bulk-len'),
         maxArguments: now.integer('ws-max-arguments'),
         maxCommandBytes: now.memory('ws-max-payload'),
-        maxTokenBytes: now.memory('jwt-max-token-size'),
+        // A token that is a little too long must fail as a login, which a page does not retry, and not as a protocol error.
+        maxTokenBytes: loginBytes(now),
       })),
     ),
     tcpClients: settings.cached((now) => {

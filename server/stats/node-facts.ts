@@ -149,7 +149,7 @@ const KEYS = new Set([
 /** What decides which user a token becomes. */
 function issuerTerms(config: Settings): string {
   const maxTokenBytes = config.memory('jwt-max-token-size')
-  // Omitted at its default, so that the digest equals that of the previous release.
+  // Omitted at 8 KB, so that the digest equals that of the previous release.
   const size = maxTokenBytes === MAX_TOKEN_BYTES ? [] : [maxTokenBytes]
   return JSON.stringify(
     [...issuersOf(config), ...size],

@@ -53,13 +53,5 @@ export function isGuestToken(claims: Readonly<Record<string, unknown>> | undefin
   return typeof guest === 'string' && guest !== ''
 }
 
-/** The directives for pages with 256 channels, each with presence. */
-export const LARGE_PAGES = { 'jwt-max-token-size': '32kb', 'ws-max-subscriptions': '512' } as const
-
-/** {@link LARGE_PAGES} as lines of a configuration file. */
-export function largePageLines(): string[] {
-  return Object.entries(LARGE_PAGES).map((line) => line.join(' '))
-}
-
-/** The token size of {@link LARGE_PAGES}. */
+/** The default of `jwt-max-token-size`: room for 256 channels, each with presence. */
 export const LARGE_TOKEN_BYTES = 32_768

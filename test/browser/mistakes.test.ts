@@ -85,7 +85,7 @@ describeInChromium('common mistakes in a page', (browser) => {
 
     test.each([
       ['too many channel patterns: the maximum is 256', 200],
-      ['token is longer than 8192 bytes', 600],
+      ['token is longer than 32768 bytes', 1600],
     ])('the page learns of a token: %s', async (reason, count) => {
       const rooms = Array.from({ length: count }, (_, at) => `r:${at}`)
       const token = await server.mint(`eve-${id}-${count}`, { subscribe: rooms, publish: rooms })

@@ -1,5 +1,4 @@
 import { EVENT_FEED } from '../../../shared/protocol/event-channels.ts'
-import { largePageLines } from '../../../shared/token/status.ts'
 import { CEILING } from '../../config/starter/users.ts'
 import type { InitOptions } from './options.ts'
 import { BACKEND_ENV } from './variables.ts'
@@ -44,9 +43,6 @@ jwt-secret-file ${SECRET}
 # Permission boundary: a token never grants more than this ACL user is allowed. To use other channel names,
 # add them to the users ${CEILING} and backend in ${USERS}.
 jwt-ceiling ${CEILING}
-
-# Let a page use 256 channels, each with presence.
-${largePageLines().join('\n')}
 
 # Each of them is kept for the longest lifetime that a token may have. The default of 24 hours sustains 2.9 a second, and an hour 69.
 # Set this unless your tokens live longer. Those of respcast/backend live 15 minutes.

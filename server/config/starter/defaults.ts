@@ -1,5 +1,4 @@
 import { MIN_SECRET_BYTES } from '../../../shared/token/secret.ts'
-import { LARGE_PAGES } from '../../../shared/token/status.ts'
 import type { DirectiveName } from '../directives.ts'
 import { variablePlace, type Environment, type OnMistake } from '../environment.ts'
 import type { SourceKind, Statement } from '../parse.ts'
@@ -8,7 +7,6 @@ import { Variables } from './variables.ts'
 
 /** For a server whose tokens come from `respcast/backend`. */
 export const TOKEN_DEFAULTS = {
-  ...LARGE_PAGES,
   'jwt-issuer': 'respcast',
   'jwt-audience': 'respcast',
 } as const

@@ -1,4 +1,5 @@
 import { KEY_PAIR_ALGORITHMS, SECRET_ALGORITHMS } from '../../../shared/token/algorithms.ts'
+import { LARGE_TOKEN_BYTES } from '../../../shared/token/status.ts'
 import {
   AT_START,
   SECRET_FILE,
@@ -167,7 +168,7 @@ export const TOKENS = {
   'jwt-jwks-refresh': seconds(600, 'Age at which a JWKS is refreshed.', { min: 1 }),
   'jwt-jwks-max-stale': seconds(86_400, 'Maximum age of the cached JWKS while its URL is failing.'),
   'jwt-max-token-size': memory(
-    '8kb',
+    `${LARGE_TOKEN_BYTES / 1024}kb`,
     'Maximum size of a token from any issuer. The limits on HTTP headers and on input before login grow with it.',
     { ...AT_START, range: [1024, 1_048_576] },
   ),

@@ -220,7 +220,7 @@ export const WEBSOCKET = {
     'Larger messages are not delivered to WebSockets. 0 is unlimited.',
   ),
   'ws-max-subscriptions': integer(
-    256,
+    512,
     [0, INT_MAX],
     'Maximum channels, shard channels, followed channels and watched rooms per WebSocket. 0 is unlimited.',
   ),

@@ -1,7 +1,7 @@
 import { badArgument } from '../../../shared/operations/error.ts'
 import { MAX_PATTERNS } from '../../../shared/token/claims.ts'
 import { digestOf } from '../signing/signer.ts'
-import { largePageLines, SETTLE_CLAIM, statusOf } from '../../../shared/token/status.ts'
+import { SETTLE_CLAIM, statusOf } from '../../../shared/token/status.ts'
 import { callbackBudget, runIn } from '../channels/callback-budget.ts'
 import type { Claimant } from '../channels/callback-lane.ts'
 import type { Warn } from '../channels/decide.ts'
@@ -27,9 +27,7 @@ const URGENT_MS = 120_000
 /** The names of a page that identify its tenant. */
 const TENANT_NAMES = 16
 
-const LIMITED =
-  `a page wants more channels than its token can hold, so the extra ones fail. The limit is ${MAX_PATTERNS} channels, if the server has ` +
-  largePageLines().join(' and ')
+const LIMITED = `a page wants more channels than its token can hold, so the extra ones fail. The limit is ${MAX_PATTERNS} channels, within the server's jwt-max-token-size`
 
 const SHEDDING =
   "the token route answers 503, because its callbacks are too slow for the requests. Pages will ask again. If the database has capacity to spare, set a higher concurrency on the route, or 'auto'"

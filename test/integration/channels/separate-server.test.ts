@@ -133,9 +133,9 @@ test('a gateway on a platform validates through the hook of an Express applicati
 })
 
 test.each([
-  ['has the limit of init', (text) => text, 200],
-  ['has the default limit', (text) => text.replace('jwt-max-token-size 32kb', ''), 66],
-  ['has a limit in between', (text) => text.replace('size 32kb', 'size 16kb'), 136],
+  ['has the default limit', (text) => text, 200],
+  ['has a limit of 8 KB', (text) => `${text}jwt-max-token-size 8kb\n`, 66],
+  ['has a limit in between', (text) => `${text}jwt-max-token-size 16kb\n`, 135],
 ])('tokens fit a server that %s', async (_name, edit, count) => {
   printedLines()
   const { route, url } = await start(['--presence', 'user:*'], (path) =>

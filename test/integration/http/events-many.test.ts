@@ -30,16 +30,16 @@ test.each(['channel', 'follow', 'presence', 'presence-count', 'channel follow pr
   'One stream holds ws-max-subscriptions names and no more: %s',
   async (words) => {
     const server = await open.server({ directives })
-    const full = await stream(server, words.split(' '), 256)
+    const full = await stream(server, words.split(' '), 512)
     expect(full.status).toBe(200)
     const confirmed = (): number =>
       full.events.filter(({ event }) => event === 'subscribed' || event === 'presence').length
-    await expect.poll(confirmed, { timeout: 10_000 }).toBe(256)
-    const over = await stream(server, words.split(' '), 257)
+    await expect.poll(confirmed, { timeout: 10_000 }).toBe(512)
+    const over = await stream(server, words.split(' '), 513)
     await over.ended()
     expect([over.status, over.text]).toEqual([
       400,
-      expect.stringContaining('at most 256 subscriptions'),
+      expect.stringContaining('at most 512 subscriptions'),
     ])
   },
 )

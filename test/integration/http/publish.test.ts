@@ -389,7 +389,7 @@ describe('A connection that is logged in', () => {
     ],
     ['a compressed body', 415, 'a', { headers: { 'content-encoding': 'gzip' } }],
     ['too many headers', 431, 'a', { headers: { host: 'localhost', ...MANY } }],
-    ['too large a header', 431, 'a', { headers: { cookie: 'x'.repeat(40_000) } }],
+    ['too large a header', 431, 'a', { headers: { cookie: 'x'.repeat(48_000) } }],
   ])('gets the same answer as a new one to %s', async (_what, status, name, question) => {
     const directives = { 'http-max-payload': '1kb', 'ws-allowed-origins': 'https://app.test' }
     const [, http] = await withToken({ channels: ['a*'] }, { directives })

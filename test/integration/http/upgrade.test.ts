@@ -164,8 +164,8 @@ describe('headers meant to hurt', () => {
       Object.fromEntries([...Array(2000).keys()].map((i) => [`X-Filler-${i}`, 'y'])),
     ],
     [
-      'a subprotocol list with 32,000 spaces',
-      { 'Sec-WebSocket-Protocol': `b${' '.repeat(32_000)}x` },
+      'a subprotocol list with 48,000 spaces',
+      { 'Sec-WebSocket-Protocol': `b${' '.repeat(48_000)}x` },
     ],
   ])('%s are refused at once', async (_name, headers) => {
     const server = await open.server()

@@ -41,6 +41,6 @@ test('a WebSocket whose token exceeds ws-max-payload is told the token limit', a
   client.command('AUTH', 'jwt', 'x'.repeat(10_000))
   expect(await client.closed).toEqual({
     code: 1009,
-    reason: 'log in first, with a token of at most 8192 bytes',
+    reason: 'log in first, with a token of at most 32768 bytes',
   })
 })

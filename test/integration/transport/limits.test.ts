@@ -120,10 +120,12 @@ describe('before login', () => {
     await assertNothingSubscribed(server)
   })
 
-  test('a WebSocket may send 16 KiB, then it is closed, though no command is whole', async () => {
+  test('a WebSocket may send 40 KiB, then it is closed, though no command is whole', async () => {
     const server = await open.server()
     const client = await open.webSocket(server)
-    client.send(`*2\r\n$4\r\nECHO\r\n$16384\r\n${'x'.repeat(16_000)}`)
+    client.send(
+      `*3\r\n$4\r\nECHO\r\n${`$20480\r\n${'x'.repeat(20_480)}\r\n`.repeat(2).slice(0, 40_576)}`,
+    )
     client.send('x'.repeat(384))
     expect((await client.closed).code).toBe(4401)
     expect(client.takeAll()).toBe('')
@@ -146,8 +148,8 @@ describe('before login', () => {
   test.each([
     ['eleven arguments', '*11\r\n', 'unauthenticated multibulk length'],
     [
-      'an argument of more than 16 KiB',
-      '*2\r\n$4\r\nAUTH\r\n$16385\r\n',
+      'an argument of more than 32 KiB',
+      '*2\r\n$4\r\nAUTH\r\n$32769\r\n',
       'unauthenticated bulk length',
     ],
   ])('a TCP client that must log in may not send %s', async (_name, bytes, error) => {

@@ -95,7 +95,7 @@ describe('A token over a limit', () => {
 
   test.each([
     ...SIGNED_LIMITS,
-    ['token is longer than 8192 bytes', { x: 'x'.repeat(8192) }] as const,
+    ['token is longer than 32768 bytes', { x: 'x'.repeat(25_000) }] as const,
   ])('is told: %s', async (reason, claims) => {
     const { logIn } = start()
     expect((await logIn(signed(claims))).reply).toBe(`-WRONGPASS invalid token: ${reason}\r\n`)
@@ -113,12 +113,12 @@ describe('A token over a limit', () => {
   test('is told the limit even if it is too large to be read', async () => {
     const { server, logIn } = start()
     server.setUser('default', 'off')
-    const huge = 'x'.repeat(20_000)
+    const huge = 'x'.repeat(50_000)
     expect((await logIn(huge)).reply).toBe(
-      '-ERR Protocol error: unauthenticated bulk length: token is longer than 8192 bytes\r\n',
+      '-ERR Protocol error: unauthenticated bulk length: token is longer than 32768 bytes\r\n',
     )
     expect((await logIn(huge, 'websocket')).client.sink.ends).toEqual([
-      { code: 4401, reason: 'unauthorized||log in first, with a token of at most 8192 bytes' },
+      { code: 4401, reason: 'unauthorized||log in first, with a token of at most 32768 bytes' },
     ])
   })
 })

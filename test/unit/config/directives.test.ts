@@ -27,7 +27,7 @@ describe('the table of directives', () => {
     ['ws-path', '/ws'],
     ['ws-max-payload', '65536'],
     ['ws-max-message-out', '16777216'],
-    ['ws-max-subscriptions', '256'],
+    ['ws-max-subscriptions', '512'],
     ['ws-max-patterns', '16'],
     ['ws-ping-interval', '25'],
     ['ws-pong-timeout', '10'],

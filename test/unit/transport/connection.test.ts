@@ -249,14 +249,15 @@ describe('A WebSocket that has not logged in', () => {
     expect(client.closeCause).toBe(CLOSES.notLoggedIn)
   })
 
-  test('may send 16 KiB, though no command is whole', () => {
+  test('may send a token and 8 KiB, though no command is whole', () => {
     const { connection, client } = open({ transport: 'websocket' })
-    connection.receive(Buffer.from(`*2\r\n$4\r\nECHO\r\n$16384\r\n${'x'.repeat(16_362)}`))
-    expect([client.bytesIn, client.closed]).toEqual([16_384, false])
+    const start = `*3\r\n$4\r\nECHO\r\n$32768\r\n${'x'.repeat(32_768)}\r\n$9000\r\n`
+    connection.receive(Buffer.from(start.padEnd(40_960, 'x')))
+    expect([client.bytesIn, client.closed]).toEqual([40_960, false])
     connection.receive(Buffer.from('x'))
     expect(client.closeCause?.close).toEqual({
       code: 4401,
-      reason: 'unauthorized||log in first, with a token of at most 8192 bytes',
+      reason: 'unauthorized||log in first, with a token of at most 32768 bytes',
     })
   })
 })

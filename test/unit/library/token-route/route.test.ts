@@ -110,7 +110,7 @@ test.each([
     subscribe: names.slice(0, limit),
     presence: names.slice(0, limit),
   })
-  expect(printed).toEqual([expect.stringContaining('jwt-max-token-size 32kb')])
+  expect(printed).toEqual([expect.stringContaining('jwt-max-token-size')])
 })
 
 test.each([

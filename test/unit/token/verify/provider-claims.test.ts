@@ -78,7 +78,9 @@ test.each([
 
 test('optional settings count in the digest of the issuers only if they are set', () => {
   const digest = (more: Directives): string =>
-    nodeDigests(settingsOf({ 'jwt-issuer': 'i', 'jwt-audience': 'a', ...more })).issuers
+    nodeDigests(
+      settingsOf({ 'jwt-issuer': 'i', 'jwt-audience': 'a', 'jwt-max-token-size': '8kb', ...more }),
+    ).issuers
   // As computed by releases without these settings.
   const released = '02b9bbf72db3a371'
   expect(digest({})).toBe(released)
