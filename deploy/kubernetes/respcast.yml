@@ -13,7 +13,6 @@ data:
     port 6380
     http-bind 0.0.0.0
     http-port 8080
-    http-playground no
     trusted-proxies 10.0.0.0/8
     ws-allowed-origins https://app.example.com
     # For probes and Prometheus; the NetworkPolicy keeps others out.

@@ -51,6 +51,7 @@ export function prepareDevProfile(
     adminPassword,
     argv: [
       ...directive('dir', DEV_DIR),
+      ...directive('http-playground', 'yes'),
       ...directive('jwt-issuer', DEV_ISSUER.iss),
       ...directive('jwt-audience', DEV_ISSUER.aud),
       ...(standIn ? [] : directive('jwt-secret-file', KEY_FILE)),

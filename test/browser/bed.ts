@@ -20,7 +20,10 @@ export class Bed {
     directives: ServerOptions['directives'] = {},
     options: Omit<ServerOptions, 'directives'> = {},
   ): Promise<Bed> {
-    const server = await startServer({ ...options, directives })
+    const server = await startServer({
+      ...options,
+      directives: { 'http-playground': 'yes', ...directives },
+    })
     return new Bed(server, await connectRaw(server.port))
   }
 

@@ -48,7 +48,7 @@ describe('the current version keeps, of the previous release,', () => {
 
   test('every command and subcommand, route, and metric with its type', async () => {
     const dir = newDirectory({ hasHistory: true, exposesAdmin: true })
-    const server = await serverForTest({ dir })
+    const server = await serverForTest({ dir }, { RESPCAST_CONF_HTTP_PLAYGROUND: 'yes' })
     expect.soft(missing(surface.commands, await commandsOf(server))).toEqual([])
     expect.soft(await requestAll(server, surface.routes)).toEqual(surface.routes)
     expect.soft(missing(surface.metrics, await metricsOf(server))).toEqual([])

@@ -23,8 +23,8 @@ port 6380
 http-port 8080
 admin-port 8081
 ${origins.length === 0 ? '' : `ws-allowed-origins ${origins.join(' ')}\n`}
-# The playground is a test page at / on http-port. Set yes to use it during development.
-http-playground no
+# The playground is a test page at / on http-port. Turn it on during development.
+# http-playground yes
 
 # The backend API on http-port, for the user backend alone. admin-port serves it to all password users.
 http-api yes

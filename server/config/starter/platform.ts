@@ -12,7 +12,6 @@ const DEFAULTS = {
   port: '0',
   'admin-port': '0',
   'http-bind': '* -::*',
-  'http-playground': 'no',
   'http-api': 'yes',
   'http-api-users': 'backend',
   // Google's load balancer keeps an idle connection for 600 s.

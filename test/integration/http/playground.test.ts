@@ -5,8 +5,8 @@ import type { Directives } from '../../support/core/settings.ts'
 const open = opener()
 
 test.each<[Directives, number]>([
-  [{}, 200],
-  [{ 'http-playground': 'no' }, 404],
+  [{ 'http-playground': 'yes' }, 200],
+  [{}, 404],
 ])('with %j the playground answers %i, and the other routes stay', async (directives, status) => {
   const { url, adminPort } = await open.server({ directives })
   const urls = ['/', '/index.html', '/client/client.js', '/client/stream.js', '/openapi.json'].map(

@@ -31,8 +31,8 @@ describe.each<[Directives, string]>([
   ],
   [{ 'http-events-path': '/openapi.json' }, 'the OpenAPI document'],
   [{ 'http-history-path': '/client' }, 'the client library'],
-  [{ 'ws-path': '/*' }, 'the playground'],
-  [{ 'ws-path': '/*', 'http-playground': 'no' }, 'the console'],
+  [{ 'ws-path': '/*', 'http-playground': 'yes' }, 'the playground'],
+  [{ 'ws-path': '/*' }, 'the console'],
   ...['/livez', '/readyz', '/metrics', '/console.json'].map((path): [Directives, string] => [
     { 'ws-path': path },
     `${path} of the admin listener`,
@@ -61,8 +61,8 @@ test.each<[Directives, string]>([
     'http-history-path /a (command line)',
   ],
   [{ 'http-events-path': '/client/client.js' }, 'the client library'],
-  [{ 'http-history-path': '/assets' }, 'the playground'],
-  [{ 'ws-path': '/', 'http-playground': 'no' }, 'the console'],
+  [{ 'http-history-path': '/assets', 'http-playground': 'yes' }, 'the playground'],
+  [{ 'ws-path': '/' }, 'the console'],
 ])('%j starts with a warning', async (directives, other) => {
   expect(valueWarnings(settingsOf({ ...RULES, ...directives }))).toMatchObject([
     { text: expect.stringContaining(`overlaps with ${other}`) },

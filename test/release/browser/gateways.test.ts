@@ -22,6 +22,7 @@ describeInChromium('an operator at one gateway, and a page at another one', (bro
       ['left', 'right'].map((name) =>
         startServer({
           directives: {
+            'http-playground': 'yes',
             upstream: upstream.url,
             'upstream-control': 'yes',
             'upstream-lease': '5',

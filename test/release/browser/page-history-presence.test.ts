@@ -7,7 +7,7 @@ import { eventually, RealFleet, tokenOf } from '../../support/upstream/real-flee
 describeInChromium('history and presence in the playground', (browser) => {
   test('with two gateways, a message published to Valkey is recovered and a remote member is listed', async () => {
     const fleet = await RealFleet.start()
-    const directives = { history: [['news']], presence: [['news']] }
+    const directives = { history: [['news']], presence: [['news']], 'http-playground': 'yes' }
     const left = await fleet.add('left', { directives })
     const right = await fleet.add('right', { directives })
     // Recording is asynchronous, and begins with the first recorder.

@@ -22,7 +22,8 @@ describeInChromium('two pages at two gateways of one Valkey', (browser) => {
   afterEach(() => context.close())
 
   /** Its lease outlasts an outage of the Valkey, however slowly a page loads meanwhile. */
-  const startGateway = (name: string) => fleet.add(name, { directives: { 'upstream-lease': '60' } })
+  const startGateway = (name: string) =>
+    fleet.add(name, { directives: { 'upstream-lease': '60', 'http-playground': 'yes' } })
 
   /** Opens the page of a gateway, logged in and subscribed to `news`. */
   async function open(gateway: Member, sub: string): Promise<Opened> {

@@ -257,7 +257,7 @@ describe('deploy/compose', () => {
     const url = `ws://127.0.0.1:${port}/ws`
     const token = await gateways[0]?.mint('42')
     const pages = []
-    await waitUntil('nginx answers', async () => (await fetch(`http://127.0.0.1:${port}/`)).ok)
+    await waitUntil('nginx answers', async () => (await fetch(`http://127.0.0.1:${port}/healthz`)).ok)
     for (let count = 0; count < 6; count++) {
       const page = await connectWebSocket(url, {
         ...(token === undefined ? {} : { token }),

@@ -52,7 +52,7 @@ export const EFFECTIVE: readonly Row[] = [
   ["trusted-proxy-hops","0..10","0","start","Number of HTTP proxies in front of the server that are trusted whatever their addresses. Use it only if no client can bypass them."],
   ["client-ip-header","text","\"\"","start","Header in which the proxy names the client, such as Fly-Client-IP, instead of X-Forwarded-For. The proxy must overwrite it. Without trusted-proxies, it counts from any address."],
   ["http-proxy-idle-timeout","1..86400 seconds","75","live","Time that an HTTP connection from a trusted proxy may stay idle between requests. Set it above the proxy's own idle timeout."],
-  ["http-playground","yes, no","yes","start","Serve the playground at / on the public listener. Set no in production. The client library in /client/ is served either way."],
+  ["http-playground","yes, no","no","start","Serve the playground at / on the public listener. The development profile turns it on. The client library in /client/ is served either way."],
   ["ws-path","text","/ws","start","Path of the WebSocket endpoint on both HTTP listeners."],
   ["ws-allowed-origins","list","\"\"","live","Allowed origins, such as https://app.example.com, https://pr-*.example.com (the * stays within one label), self for the same origin, or *. Empty means self, and only works on loopback."],
   ["ws-password-auth","yes, no","no","live","Allow ACL users to log in with a password on the public listener."],

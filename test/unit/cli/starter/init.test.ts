@@ -30,12 +30,6 @@ test(
   },
 )
 
-test('it turns the playground off', async () => {
-  const cwd = folderWith()
-  await initIn(cwd)
-  expect(readFileSync(join(cwd, 'respcast.conf'), 'utf8')).toMatch(/^http-playground no$/m)
-})
-
 test('its secret signs tokens, of the issuer and audience that were named', async () => {
   const cwd = folderWith()
   await initIn(cwd, 'here', '--issuer', 'https://a.example', '--audience', 'chat')
