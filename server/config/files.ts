@@ -1,5 +1,6 @@
 import { readFileSync, statSync, type Stats } from 'node:fs'
 import { DIRECTIVES, findDirective, type LineStart, type NameOf } from './directives.ts'
+import { issuersOf } from './issuers.ts'
 import type { Settings } from './settings.ts'
 import type { FileTraits } from './spec.ts'
 
@@ -50,7 +51,9 @@ export function readRegularFile(path: string): string {
   }
 }
 
-/** Reports whether `history-save` applies. A gateway's history is in its upstream. */
+/** Reports whether `history-save` applies. A gateway's history is in its upstream, and the default gives no server its first file. */
 export function savesHistory(settings: Settings): boolean {
-  return settings.boolean('history-save') && settings.text('upstream') === ''
+  if (!settings.boolean('history-save') || settings.text('upstream') !== '') return false
+  if (settings.source('history-save').kind !== 'default') return true
+  return settings.text('token-log-file') !== '' && issuersOf(settings).length > 0
 }

@@ -38,9 +38,6 @@ export function channelDefaults(options: EmbedOptions, secret = newSecret()): So
     const defaults = new Defaults(given, env, onMistake, 'option', FROM_CHANNELS)
     defaults.set({ ...TOKEN_DEFAULTS, port: '0', 'ws-allowed-origins': SAME_ORIGIN })
     defaults.set(profileOf(options).directives)
-    // An empty token-log-file is for a host without a disk.
-    if (families.some(({ history }) => history) && given.text('token-log-file') !== '')
-      defaults.set({ 'history-save': 'yes' })
     defaults.readIssuer()
     if (defaults.lacksKey) {
       if (env['RESPCAST_JWT_SECRET']) defaults.readSecret()

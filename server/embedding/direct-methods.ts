@@ -65,8 +65,7 @@ export function publishMethods(
       if (typeof receivers !== 'number') return receivers
       return paced(receivers, message.channel.length + message.payload.length)
     }
-    // The core's own rejection comes first, because it has another code.
-    if (core.hasStopped()) return logged(run().then(() => Promise.reject(stoppedError())))
+    if (core.hasStopped()) return logged(Promise.reject(stoppedError()))
     const promise = tracing ? tracing.publish(name, message, undefined, run) : run()
     return Object.assign(promise, MUST_BE_AWAITED)
   }

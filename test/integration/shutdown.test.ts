@@ -205,7 +205,7 @@ describe('the plugin', () => {
     await embedIn(app, { directives: { history: 'room:*', 'history-save': true } })
     await app.close()
     await expect(app.respcast.publish('room:1', 'late')).rejects.toMatchObject({
-      code: 'ERR_NOT_PUBLISHED',
+      code: 'STOPPED',
     })
   })
 

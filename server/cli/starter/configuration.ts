@@ -52,9 +52,6 @@ jwt-ceiling ${CEILING}
 upstream-share-memory yes
 upstream-reserve-memory yes
 
-# Keep history and publish ids across a clean restart. This writes message payloads to dir, by default the working directory.
-history-save yes
-
 # Optional: let clients resume after a reconnect, and see who is in a room.
 ${lines('history', 'room:* sender yes')}
 ${lines('presence', 'room:*')}

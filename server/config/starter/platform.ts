@@ -52,11 +52,7 @@ export function platformStatements(
   if (given.text('upstream') !== '' || statements.some(({ name }) => name === 'upstream'))
     defaults.set({ 'drain-grace-seconds': '1', 'drain-seconds': '2' })
   // The working directory may be read-only.
-  defaults.set(
-    defaults.isSet('dir')
-      ? { 'history-save': 'yes' }
-      : { 'token-log-file': '', 'token-audit-file': '' },
-  )
+  if (!defaults.isSet('dir')) defaults.set({ 'token-log-file': '', 'token-audit-file': '' })
 
   if (given.text('aclfile') !== '') return statements
   const isOpen = (user = ''): boolean => given.lines('user').every(([name]) => name !== user)

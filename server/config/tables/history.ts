@@ -19,8 +19,8 @@ export const HISTORY = {
     { ...AT_START, range: [1_024, LONG_MAX] },
   ),
   'history-save': boolean(
-    'no',
-    'Saves kept messages and publish ids to `dir` at a clean stop, and continues from them at the next start. A gateway ignores it, because its upstream keeps both.',
+    'yes',
+    'Saves kept messages and publish ids to `dir` at a clean stop, and continues from them at the next start. By default, only a server with an issuer and a `token-log-file` does so. A gateway ignores it, because its upstream keeps both.',
     AT_START,
   ),
 }

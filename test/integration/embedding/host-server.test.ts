@@ -175,7 +175,7 @@ describe('The plugin does not change', () => {
   })
 
   // In a new process, because this one has the listeners that other test files left.
-  test('the process', async () => {
+  test('the process, without history-save', async () => {
     const program = `
       import { deepStrictEqual } from 'node:assert'
       import { once } from 'node:events'
@@ -186,7 +186,7 @@ describe('The plugin does not change', () => {
       const state = () => [stateOf(process), { ...process.env }, Error.stackTraceLimit]
       const before = state()
       const app = fastify()
-      await app.register(respcast, { directives: ${JSON.stringify(hostDirectives())} })
+      await app.register(respcast, { directives: ${JSON.stringify({ ...hostDirectives(), 'history-save': 'no' })} })
       const url = await app.listen({ port: 0, host: '127.0.0.1' })
       const headers = ${JSON.stringify(BEARER)}
       const socket = new WebSocket(url + '/ws', 'resp3', { headers })

@@ -152,7 +152,7 @@ export const EFFECTIVE: readonly Row[] = [
   ["rename-command","one per line","","start","Renames a command. An empty new name disables it."],
   ["history","one per line","","start","Keeps recent messages of the channels that match a glob: <glob> [count <n>] [age <seconds>] [bytes <size>] [sender yes|no] [conflate <ms>]. The first matching rule applies."],
   ["history-max-memory","memory, 1024..2^63-1","128mb","start","Memory for all history. Above it, channels are evicted from the rule that holds the most. On gateways, upstream-share-memory can lower the default."],
-  ["history-save","yes, no","no","start","Saves kept messages and publish ids to dir at a clean stop, and continues from them at the next start. A gateway ignores it, because its upstream keeps both."],
+  ["history-save","yes, no","yes","start","Saves kept messages and publish ids to dir at a clean stop, and continues from them at the next start. By default, only a server with an issuer and a token-log-file does so. A gateway ignores it, because its upstream keeps both."],
   ["presence","one per line","","start","Tracks which token users are subscribed to the channels that match a glob."],
   ["presence-grace","seconds, 0..2^31-1","10","live","How long a member stays in a room after its connection ends, so that a reload shows nothing."],
   ["presence-max-list","1..10000","500","start","Watchers of a room with more members get only its count."],
