@@ -7,7 +7,7 @@ import { RespcastError } from '../base/errors.ts'
 import type { Sources } from '../config/load.ts'
 import { SAME_ORIGIN } from '../config/origins.ts'
 import type { Settings } from '../config/settings.ts'
-import { Defaults, TOKEN_DEFAULTS } from '../config/starter/defaults.ts'
+import { Defaults } from '../config/starter/defaults.ts'
 import { isCovered } from '../config/warnings/glob-coverage.ts'
 import { newSecret } from './generated-secret.ts'
 import { profileOf } from './profile.ts'
@@ -36,7 +36,7 @@ export function channelDefaults(options: EmbedOptions, secret = newSecret()): So
   if (!families) return undefined
   return (given, env, onMistake) => {
     const defaults = new Defaults(given, env, onMistake, 'option', FROM_CHANNELS)
-    defaults.set({ ...TOKEN_DEFAULTS, port: '0', 'ws-allowed-origins': SAME_ORIGIN })
+    defaults.set({ port: '0', 'ws-allowed-origins': SAME_ORIGIN })
     defaults.set(profileOf(options).directives)
     defaults.readIssuer()
     if (defaults.lacksKey) {

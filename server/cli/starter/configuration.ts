@@ -1,4 +1,5 @@
 import { EVENT_FEED } from '../../../shared/protocol/event-channels.ts'
+import { OWN_ISSUER, OWN_MAX_LIFETIME } from '../../config/starter/defaults.ts'
 import { CEILING } from '../../config/starter/users.ts'
 import type { InitOptions } from './options.ts'
 import { BACKEND_ENV } from './variables.ts'
@@ -44,9 +45,9 @@ jwt-secret-file ${SECRET}
 # add them to the users ${CEILING} and backend in ${USERS}.
 jwt-ceiling ${CEILING}
 
-# Each of them is kept for the longest lifetime that a token may have. The default of 24 hours sustains 2.9 a second, and an hour 69.
-# Set this unless your tokens live longer. Those of respcast/backend live 15 minutes.
-# jwt-max-lifetime 3600
+# A sign-out, removal or recheck is kept for the longest lifetime that a token may have. An hour sustains 69 a second, and 24 hours 2.9.
+# The tokens of respcast/backend live 15 minutes.
+${issuer === OWN_ISSUER ? '' : '# '}jwt-max-lifetime ${OWN_MAX_LIFETIME}
 
 # With an upstream, leave most of its maxmemory to your application.
 upstream-share-memory yes

@@ -5,11 +5,11 @@ import type { SourceKind, Statement } from '../parse.ts'
 import type { Settings } from '../settings.ts'
 import { Variables } from './variables.ts'
 
-/** For a server whose tokens come from `respcast/backend`. */
-export const TOKEN_DEFAULTS = {
-  'jwt-issuer': 'respcast',
-  'jwt-audience': 'respcast',
-} as const
+/** The `iss` and `aud` of the tokens of `respcast/backend`, unless a variable names others. */
+export const OWN_ISSUER = 'respcast'
+
+/** Those tokens live 15 minutes. A revocation is kept for `jwt-max-lifetime`, so an hour sustains 69 a second, and a day only 2.9. */
+export const OWN_MAX_LIFETIME = '3600'
 
 const OTHER_KEYS = [
   'jwt-secret',
@@ -72,7 +72,12 @@ export class Defaults {
   }
 
   readIssuer(): void {
-    this.read('jwt-issuer', 'RESPCAST_JWT_ISSUER')
+    const issuer = this.isSet('jwt-issuer')
+      ? this.#given.text('jwt-issuer')
+      : this.variables.text('RESPCAST_JWT_ISSUER')
+    this.set({ 'jwt-issuer': OWN_ISSUER, 'jwt-audience': OWN_ISSUER })
+    if ((issuer || OWN_ISSUER) === OWN_ISSUER) this.set({ 'jwt-max-lifetime': OWN_MAX_LIFETIME })
+    this.read('jwt-issuer', 'RESPCAST_JWT_ISSUER', () => issuer)
     this.read('jwt-audience', 'RESPCAST_JWT_AUDIENCE')
   }
 

@@ -1,14 +1,13 @@
 import type { Environment, OnMistake } from '../environment.ts'
 import type { Statement } from '../parse.ts'
 import type { Settings } from '../settings.ts'
-import { Defaults, TOKEN_DEFAULTS } from './defaults.ts'
+import { Defaults } from './defaults.ts'
 import { CEILING, starterUsers } from './users.ts'
 
 /** These passwords can be tried from the internet. */
 const MIN_PASSWORD_BYTES = 16
 
 const DEFAULTS = {
-  ...TOKEN_DEFAULTS,
   port: '0',
   'admin-port': '0',
   'http-bind': '* -::*',

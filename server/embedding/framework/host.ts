@@ -22,8 +22,6 @@ import {
 } from './servers.ts'
 
 const DIRECTIVES: Profile['directives'] = {
-  // A revocation is kept this long. Tokens of the route live 15 minutes.
-  'jwt-max-lifetime': '3600',
   'upstream-share-memory': 'yes',
   'upstream-reserve-memory': 'yes',
 }
