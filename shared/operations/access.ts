@@ -63,7 +63,7 @@ const UP_TO_NOW = { beforeMs: 'now', dryRun: true } as const
 const waitMs = (): number => CONFIRM_MS
 
 const REVOKE_ERRORS = {
-  ERR: 'The quota of active revocations of this kind is full.',
+  TRYAGAIN: 'The quota of active revocations of this kind is full.',
   ...CONFIRM_ERRORS,
 }
 const EXAMPLE_NAMES = { user: 'jwt:42', subject: '42' }

@@ -16,7 +16,7 @@ import { revocations } from './revocations.ts'
 
 const NOT_DURABLE = 'MISCONF revocation is in effect but not durable'
 
-const TOO_MANY = 'ERR too many active revocations'
+const TOO_MANY = 'TRYAGAIN too many active revocations'
 
 const LIFT_SOME = 'Remove some with TOKEN UNREVOKE, or give them a TTL'
 

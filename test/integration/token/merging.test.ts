@@ -107,7 +107,7 @@ test.each([
             const reply = await token(
               `REVOKE ${room && `CHANNEL ${room} FOR `}SUB ${user} BEFORE ${beforeMs}`,
             )
-            if (reply.startsWith('-ERR too many')) continue
+            if (reply.startsWith('-TRYAGAIN too many')) continue
             const record = [...table.list()].at(-1)!
             expect([record.by, shown.has(record.id)]).toEqual(['default', false])
             const entry = entries.length - 1

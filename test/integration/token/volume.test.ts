@@ -14,7 +14,7 @@ function filled(count: number) {
 test('sign-outs at their limit leave room for all other revocations', async () => {
   const { token } = filled(MAX_REVOCATIONS)
   for (const line of ['SUB 42', 'JTI t', 'CHANNEL a FOR SUB 42 BEFORE NOW']) {
-    expect(await token(`REVOKE ${line}`)).toContain('-ERR too many')
+    expect(await token(`REVOKE ${line}`)).toContain('-TRYAGAIN too many')
   }
   for (const line of [
     'SUB 42 HARD',

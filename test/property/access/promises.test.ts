@@ -80,7 +80,8 @@ async function play(seed, plant) {
 
   /** @returns False if the quota is full, which it may be only with records that are needed. */
   async function succeeds(call) {
-    if (await finished(call).catch(({ code }) => expect(code).toBe('ERR') && false)) return true
+    if (await finished(call).catch(({ code }) => expect(code).toBe('TRYAGAIN') && false))
+      return true
     const records = [...world.core.tokens.revocations.list()]
     if (isLowered && records.some(({ atMs }) => ago(atMs) > NEEDED_SECONDS + 6))
       violations.add('full: with records that no token needs')

@@ -250,9 +250,9 @@ describe('TOKEN REVOKE of identities', () => {
 test('More revocations than there may be are refused', async () => {
   const { server, token } = revocable()
   vi.spyOn(server.tokens.revocations, 'usageOf').mockReturnValue(1)
-  expect(await token('REVOKE SUB 42')).toContain('-ERR too many active revocations')
+  expect(await token('REVOKE SUB 42')).toContain('-TRYAGAIN too many active revocations')
   expect(await token('REVOKE SUB 42 HARD PERSIST')).toBe(
-    '-ERR too many active revocations. Remove some with TOKEN UNREVOKE, or give them a TTL\r\n',
+    '-TRYAGAIN too many active revocations. Remove some with TOKEN UNREVOKE, or give them a TTL\r\n',
   )
   expect(server.tokens.revocations.size).toBe(0)
 })

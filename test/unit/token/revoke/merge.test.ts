@@ -57,7 +57,7 @@ test("at the limit, a user's earlier removals become a sign-out that spares late
   expect(closeOf(old)).toBeUndefined()
   expect(await token('REVOKE SUB 7')).toBe(':0\r\n')
   expect([table.size, closeOf(old)?.code, closeOf(fresh)]).toEqual([3, 4403, undefined])
-  expect(await token('REVOKE SUB 8')).toContain('-ERR too many')
+  expect(await token('REVOKE SUB 8')).toContain('-TRYAGAIN too many')
 })
 
 test('the log warns once before the limit', async () => {

@@ -39,7 +39,7 @@ describe.each(CUTOFFS)('at a full quota, %s', (words) => {
     const { token, table, pass, setLifetime, works } = withQuota(1)
     await token(`REVOKE ${words}`)
     pass(HOUR_MS)
-    expect(await token('REVOKE SUB 7')).toContain('-ERR too many')
+    expect(await token('REVOKE SUB 7')).toContain('-TRYAGAIN too many')
     setLifetime(3600)
     pass(4_000)
     expect([table.size, await works({})]).toEqual([1, false])
@@ -79,7 +79,7 @@ describe.each(CUTOFFS)('at a full quota, %s', (words) => {
     pass(4.5 * HOUR_MS)
     expect([await works(undated), await token('REVOKE SUB 7')]).toEqual([
       false,
-      expect.stringContaining('-ERR too many'),
+      expect.stringContaining('-TRYAGAIN too many'),
     ])
   })
 })
@@ -136,5 +136,7 @@ test('the error of a full quota names the setting, and the longest lifetime of a
   const { session, token } = withQuota(1)
   for (const seconds of [900, 60]) await session(undefined, { exp: NOW + seconds })
   await token('REVOKE SUB 7')
-  expect(await token('REVOKE SUB 8')).toMatch(/^-ERR too many.*jwt-max-lifetime.*86400 s.* 900 s/)
+  expect(await token('REVOKE SUB 8')).toMatch(
+    /^-TRYAGAIN too many.*jwt-max-lifetime.*86400 s.* 900 s/,
+  )
 })
