@@ -143,8 +143,6 @@ async function answerByCallbacks(
   if (!draft) return BUSY
   return minted(call, user, {
     ...draft,
-    // A client that names its channels can refresh. One of a route with fixed grants may keep its token.
-    grants: { ...draft.grants, claims: { [SETTLE_CLAIM]: true, ...draft.grants.claims } },
     status: { ...draft.status, extend: route, guest: guest?.secret },
   })
 }
@@ -165,7 +163,8 @@ async function minted(
   given: Draft,
 ): Promise<Reply> {
   const mint = given.base?.extend ?? ((grants: Grants) => issue(user, grants))
-  let draft = given
+  const claims = { [SETTLE_CLAIM]: true, ...given.grants.claims }
+  let draft: Draft = { ...given, grants: { ...given.grants, claims } }
   let count = Math.min(draft.names.length, MAX_PATTERNS)
   if (count < draft.names.length) warn(LIMITED)
   try {

@@ -153,8 +153,8 @@ test('no callback runs without a user', async () => {
 test.each([
   ['declared channels', true, undefined, true],
   ['declared channels that opt out', true, false, false],
-  ['fixed grants', false, undefined, undefined],
-  ['fixed grants that opt in', false, true, true],
+  ['fixed grants', false, undefined, true],
+  ['fixed grants that opt out', false, false, false],
 ])('whether the token of a route with %s settles', async (_route, isDeclared, given, claim) => {
   const grants = () => (given === undefined ? {} : { claims: { respcast_settle: given } })
   const route = isDeclared

@@ -1,5 +1,6 @@
-import { describe, expect, test } from 'vitest'
-import { NOW, tokenFor } from '../../../support/token/tokens.ts'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { createBackend } from '../../../../server/library/index.ts'
+import { AUD, ISS, NOW, SECRET, tokenFor } from '../../../support/token/tokens.ts'
 import { closeOf, login, NO_CHANNEL, revocable } from './support.ts'
 
 const BEFORE = `BEFORE ${NOW * 1000}`
@@ -118,4 +119,20 @@ test.each([
 
 test('a claim that is not a boolean rejects the token', async () => {
   await expect(revocable().session(GRANTS, { respcast_settle: 1 })).rejects.toThrow('invalid token')
+})
+
+test('with fixed grants, a recheck 3 s before the commit ends the access within a minute', async () => {
+  const { server, token } = revocable()
+  const now = vi.spyOn(Date, 'now').mockImplementation(() => server.clock.wallMs())
+  onTestFinished(() => now.mockRestore())
+  const backend = createBackend({ env: {}, jwt: { secret: SECRET, issuer: ISS, audience: AUD } })
+  const route = backend.tokenRoute({ user: () => '42', grants: () => GRANTS })
+  await token(`REVOKE SUB 42 ${BEFORE} PURPOSE RECHECK`)
+  server.clock.advance(1_000)
+  const early = await (await route(new Request('http://app.test/token', { method: 'POST' }))).text()
+  const page = server.connect({ transport: 'websocket' })
+  expect(await login(page, early)).toContain('+OK')
+  server.clock.advance(58_000)
+  page.read()
+  expect(closeOf(page)?.code).toBe(4401)
 })
