@@ -15,6 +15,14 @@ import { workerCount } from '../config/workers.ts'
  * @throws RespcastError Names the directive.
  */
 export function checkWrittenFiles(settings: Settings, createsDir = false): void {
+  if (hasNoPlaceForState(settings)) {
+    throw new RespcastError(
+      'ERR_CONFIG',
+      '--platform: REDIS_URL is empty or not set, so a deploy would forget bans and history. ' +
+        'Set REDIS_URL (REDIS_HOST is not read), or RESPCAST_CONF_DIR for one instance with a persistent disk.',
+      { directives: ['upstream', 'dir'] },
+    )
+  }
   const dir = settings.path('dir')
   const isDirPending = createsDir && statOf(dir) === undefined
   const keepsState = issuersOf(settings).length > 0 || workerCount(settings) > 1
@@ -39,6 +47,11 @@ export function checkWrittenFiles(settings: Settings, createsDir = false): void 
     `history-save: ${dir} cannot be written (${code}). Set dir to a directory that this user can write to.`,
     { directives: ['history-save', 'dir'] },
   )
+}
+
+/** `--platform` empties `token-log-file` unless the user has chosen a place for it. */
+function hasNoPlaceForState(settings: Settings): boolean {
+  return settings.text('upstream') === '' && settings.source('token-log-file').kind === 'platform'
 }
 
 /** Opens the log of `logfile`. @throws RespcastError Names the directive. */

@@ -16,7 +16,7 @@ const channels = defineChannels({ 'job:{id}': { history: { count: 1 }, subscribe
 /** A server under `--platform`, whose messages and ids expire after so many seconds. */
 async function serve(onEnd, seconds, env = {}) {
   const port = await freePort()
-  const run = respcast({ onEnd }, ['--platform'], {
+  const run = respcast({ onEnd }, ['--platform', '--dir', '.'], {
     cwd: folderWith({ 'probe.cjs': HEAP_PROBE }, onEnd),
     env: {
       ...VARIABLES,

@@ -23,7 +23,7 @@ import {
   checkUpstream,
   upstreamWarnings,
 } from './server-checks.ts'
-import { NO_REDIS, traceChecks, type Trace } from './trace-checks.ts'
+import { traceChecks, type Trace } from './trace-checks.ts'
 
 /** What the command line asks to check. */
 export interface Plan extends Pick<Page, 'origins' | 'channel'> {
@@ -63,7 +63,6 @@ export async function* checksOf(url: string, plan: Plan): AsyncGenerator<Check> 
   const isFenced = error && isCutOff(`${error.code} ${error.message}`)
   yield ['upstream', facts ? checkUpstream(facts) : isFenced ? CUT_OFF : unknown]
   if (facts) yield* upstreamWarnings(facts)
-  if (!trace && facts?.lacksRedisUrl) yield ['redis', { status: 'warning', ...NO_REDIS }]
   if (facts?.quota) {
     const { cause, remedy } = facts.quota
     yield ['revocations', { status: 'warning', detail: cause, remedy: `${remedy}.` }]

@@ -25,7 +25,7 @@ export interface Trace {
 }
 
 /** The finding of a server that has no upstream. */
-export const NO_REDIS = {
+const NO_REDIS = {
   detail: 'the server has no upstream, so messages published to Redis do not arrive',
   remedy:
     "If your application publishes to Redis, set the server's REDIS_URL (with --platform) or upstream. It does not read REDIS_HOST.",

@@ -156,7 +156,7 @@ function platformSteps({ origins }: InitOptions, { admin }: Secrets): string {
   return `
 Set these variables on your platform, and start the server with: respcast --platform
 ${origins.length === 0 ? 'First change RESPCAST_ORIGINS to the origins of your pages.\n' : ''}Give your backend the same secrets, and the server's address as RESPCAST_URL.
-To deliver messages published to Redis, and to keep bans and history across deploys, also set REDIS_URL.
+Also set REDIS_URL, or for one instance with a persistent disk, RESPCAST_CONF_DIR.
 For the console at /admin, also set RESPCAST_ADMIN_PASSWORD=${admin}
 `
 }

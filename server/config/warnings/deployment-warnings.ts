@@ -2,15 +2,6 @@ import { allowsOtherOwners, originRules } from '../origins.ts'
 import type { Settings } from '../settings.ts'
 import type { ValueWarning } from './warning.ts'
 
-/** With a directory of its own, a server on a platform is standalone by choice. */
-export function lacksRedisUrl(settings: Settings): boolean {
-  return (
-    settings.boolean('platform') &&
-    settings.text('upstream') === '' &&
-    settings.source('dir').kind === 'default'
-  )
-}
-
 /** Warns of what a deployment gives up. */
 export function deploymentWarnings(settings: Settings): ValueWarning[] {
   const warnings: ValueWarning[] = []
@@ -18,11 +9,6 @@ export function deploymentWarnings(settings: Settings): ValueWarning[] {
     const text =
       "the upstream's certificate is not verified, so another server could pose as it. Set upstream-tls-ca-cert-file instead, if your provider offers a CA."
     warnings.push({ directive: 'upstream-tls-verify', text })
-  }
-  if (lacksRedisUrl(settings)) {
-    const text =
-      'REDIS_URL is empty or not set, so messages published to Redis do not arrive. A deploy or restart forgets bans and history, and instances share no messages. Set REDIS_URL (REDIS_HOST is not read), or RESPCAST_CONF_DIR for one instance with a persistent disk.'
-    warnings.push({ directive: 'platform', text })
   }
   // With a cookie, the origin is all that keeps another site from acting as the user.
   const usesCookie = settings.text('ws-token-cookie') !== ''

@@ -1,7 +1,6 @@
 import { textOf } from '../../../shared/protocol/resp/shape.ts'
 import { isError } from '../../../shared/protocol/resp/types.ts'
 import { plainAddress } from '../../base/addresses.ts'
-import { lacksRedisUrl } from '../../config/warnings/deployment-warnings.ts'
 import { secretWarnings } from '../../config/warnings/secret-warnings.ts'
 import { ArgumentList } from '../../resp/request.ts'
 import type { QuotaWarning } from '../../token/revoke/quota.ts'
@@ -16,7 +15,6 @@ import type { HttpHost } from '../http-host.ts'
 export interface Facts {
   readonly listener: Entrance['listener']
   readonly webSocketPath: string
-  readonly lacksRedisUrl: boolean
   /** The time by which tokens are validated. */
   readonly nowMs: number
   readonly leewaySeconds: number
@@ -60,7 +58,6 @@ export function factsRoute(
       return JSON.stringify({
         listener,
         webSocketPath: core.config.text('ws-path'),
-        lacksRedisUrl: lacksRedisUrl(core.config),
         nowMs: core.sharedClock.wallMs(),
         leewaySeconds: core.config.seconds('jwt-leeway'),
         address,

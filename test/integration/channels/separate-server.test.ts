@@ -113,7 +113,7 @@ test('a gateway on a platform validates through the hook of an Express applicati
   const { output } = await respcast(open, ['init', ...flags.split(' ')], { cwd }).ended
   const PORT = String(await freePort())
   const env = { ...parseEnv(output), PORT }
-  await respcast(open, ['--platform', '--http-bind', '127.0.0.1'], { cwd, env }).says(
+  await respcast(open, ['--platform', '--dir', '.', '--http-bind', '127.0.0.1'], { cwd, env }).says(
     'ready to accept connections',
   )
   const url = `http://127.0.0.1:${PORT}`

@@ -32,7 +32,7 @@ test.each(AWKWARD_PASSWORDS)(
       RESPCAST_ORIGINS: 'https://app.example',
       RESPCAST_CHANNELS: 'news',
     }
-    const args = ['--platform', '--http-bind', '127.0.0.1']
+    const args = ['--platform', '--dir', '.', '--http-bind', '127.0.0.1']
     await respcast({ onEnd: onTestFinished }, args, { env }).says('ready to accept connections')
     const backend = createBackend({ url: `http://127.0.0.1:${port}`, env })
     expect(await backend.publish('news', 'hello')).toBe(0)

@@ -202,20 +202,6 @@ test('warns of a rate of revocations that will fill their quota', async () => {
   expect(await doctorSays()).toMatch(/warning +revocations.*quota[^]*jwt-max-lifetime.*100000000 s/)
 })
 
-test('warns that messages published to Redis do not reach --platform without REDIS_URL', async () => {
-  const port = await freePort()
-  const env = {
-    ...envOf({ url: `http://127.0.0.1:${port}` }),
-    PORT: `${port}`,
-    REDIS_URL: '',
-    RESPCAST_ORIGINS: 'https://app.example',
-    RESPCAST_CHANNELS: 'news',
-  }
-  await respcast(open, ['--platform', '--http-bind', '127.0.0.1'], { env }).says('ready to accept')
-  const { output } = await commandWith(env, 'doctor')
-  expect(output).toMatch(/^warning +redis .*do not arrive/m)
-})
-
 test('--trace fails without a login', async () => {
   const outcome = await doctor({ args: '--trace 7', env: { RESPCAST_PASSWORD: '' } })
   expect(outcome).toMatchObject({ code: 1, failed: 'broadcast' })

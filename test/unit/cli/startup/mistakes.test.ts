@@ -24,7 +24,11 @@ const MISTAKES = [
 ]
 
 async function linesOf(run, mistakes) {
-  for (const [name, value] of [...Object.entries(VARIABLES), ...mistakes]) vi.stubEnv(name, value)
+  for (const [name, value] of [
+    ...Object.entries({ ...VARIABLES, REDIS_URL: 'redis://127.0.0.1:1' }),
+    ...mistakes,
+  ])
+    vi.stubEnv(name, value)
   const args = [
     '--platform',
     '--http-bind',

@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest'
+import { checkWrittenFiles } from '../../../../server/cli/written-files.ts'
 import { loadConfig } from '../../../../server/config/load.ts'
 import { Config } from '../../../../server/config/store.ts'
 import { valueWarnings } from '../../../../server/config/warnings/value-warnings.ts'
+import { folderWith } from '../../../support/folder.ts'
 import { ADMIN, VARIABLES } from '../../../support/platform/variables.ts'
 
 const platform = (env = {}, ...argv) =>
@@ -47,6 +49,22 @@ test.each([
   [ADMIN, { 'http-admin-users': 'admin' }],
 ])('%j gives %j', (env, expected) => {
   expect(Object.fromEntries(platform(env).get(Object.keys(expected)))).toEqual(expected)
+})
+
+test.each([{}, { REDIS_URL: '', REDIS_HOST: 'redis' }, { ...REDIS, RESPCAST_CONF_UPSTREAM: '' }])(
+  'with %j it does not start, because a deploy would forget its bans',
+  (env) => {
+    expect(() => checkWrittenFiles(platform(env))).toThrow(/Set REDIS_URL .*or RESPCAST_CONF_DIR/)
+  },
+)
+
+test('it starts with a Redis, with a disk, or by choice with neither', () => {
+  for (const env of [
+    REDIS,
+    { RESPCAST_CONF_DIR: folderWith() },
+    { RESPCAST_CONF_TOKEN_LOG_FILE: '' },
+  ])
+    expect(() => checkWrittenFiles(platform(env))).not.toThrow()
 })
 
 test('its waits at a stop add up to less than 8 s', () => {
@@ -107,8 +125,6 @@ test.each([
 })
 
 test.each([
-  [{}, [/messages published to Redis do not arrive.*forgets bans and history/]],
-  [{ REDIS_URL: '', REDIS_HOST: 'redis' }, [/do not arrive.*REDIS_HOST is not read/]],
   [REDIS, []],
   [{ RESPCAST_CONF_DIR: '/data' }, []],
   [{ REDIS_URL: 'rediss://cache', RESPCAST_CONF_UPSTREAM_TLS_VERIFY: 'no' }, [/not verified/]],
