@@ -117,6 +117,7 @@ export function createTokens(server: TokenHost): Tokens {
     nodeNumber: node.number,
     idOffset: node.idOffset,
     isClockSet: () => clock.isSet,
+    isStandalone: config.text('upstream') === '' || !config.boolean('upstream-control'),
     onDurable: (isDurable, error) => {
       if (isDurable) log.info({ path }, 'revocations are durable again')
       else log.error({ err: error, path }, 'revocations are in effect but not durable')

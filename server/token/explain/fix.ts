@@ -26,6 +26,7 @@ import {
   PRESENCE_RULE,
   PUBLISH_RULES,
 } from '../grant/token-commands.ts'
+import { BEGINNING_ID } from '../revoke/beginning.ts'
 import type { Revocation } from '../revoke/revocation.ts'
 import { mayNameRole } from '../verify/issuer.ts'
 
@@ -117,6 +118,7 @@ export function fixForRevocation({ id, kind, target, scope, beforeMs }: Revocati
   const lift = `TOKEN UNREVOKE ${id}`
   const holder = kind === 'channel' ? scope : { kind, name: target }
   const renewal = beforeMs && `issue a token with an 'iat' after ${beforeMs / 1000}`
+  if (id === BEGINNING_ID) return { fix: 'issue a new token' }
   if (holder?.kind === 'sub' || kind === 'jti') {
     return { fix: renewal && kind === 'channel' ? `${renewal}, or ${lift}` : lift }
   }

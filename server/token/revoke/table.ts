@@ -7,6 +7,7 @@ import { SortedList } from '../../base/sorted-list.ts'
 import type { Journal } from '../../control/journal.ts'
 import { idBase } from '../../control/membership/node.ts'
 import type { CompiledGrant } from '../grant/grants.ts'
+import { beginningAfter, markBeginning } from './beginning.ts'
 import { RevokedChannels } from './channels.ts'
 import { RegisterJournal } from './journal.ts'
 import { encodeEntry, RevocationLog, type LogEntry, type LogFiles, type LogHooks } from './log.ts'
@@ -80,6 +81,7 @@ export class RevocationTable {
   readonly #nodeNumber: () => number
   readonly #idOffset: number
   readonly #isClockSet: () => boolean
+  readonly #isStandalone: boolean
   readonly #clock: Clock
   readonly #terms: () => readonly IssuerTerms[]
   readonly #graceMs: () => number
@@ -125,6 +127,8 @@ export class RevocationTable {
     readonly nodeNumber?: () => number
     readonly idOffset?: number
     readonly isClockSet?: () => boolean
+    /** No upstream has a copy of the records. */
+    readonly isStandalone?: boolean
   }) {
     const { clock, terms = () => [], path = '', files, confirm, nodeNumber = () => 0 } = options
     const { onDurable = () => {}, onUnfinished = () => {} } = options
@@ -139,6 +143,7 @@ export class RevocationTable {
     this.#graceMs = options.graceMs ?? (() => 0)
     this.watch = new QuotaWatch(clock, terms, (quota) => this.usageOf(quota))
     this.#nodeNumber = nodeNumber
+    this.#isStandalone = options.isStandalone ?? false
     this.#idOffset = options.idOffset ?? 0
     this.#isClockSet = options.isClockSet ?? (() => true)
     if (path !== '') {
@@ -224,11 +229,13 @@ export class RevocationTable {
     return this.#ended.refusing(grant)
   }
 
-  /** The revocation that made a token provisional, if that token's time is over. */
+  /** The revocation that made a token provisional, if that token's time is over. Or the beginning of a log that is younger. */
   expiredBy(grant: CompiledGrant): Revocation | undefined {
+    if (!grant.token.settles) return undefined
     const provisional = this.settling.provisional(grant)
-    const isOver = provisional && provisional.expiresAtMs <= this.#clock.wallMs()
-    return isOver ? provisional.record : undefined
+    const nowMs = this.#clock.wallMs()
+    if (provisional && provisional.expiresAtMs <= nowMs) return provisional.record
+    return beginningAfter(this.#journal.local, grant, nowMs)
   }
 
   /** Reports whether a record covers the issue time of a token. Past its own end only tokens of before the order are left. */
@@ -325,9 +332,12 @@ export class RevocationTable {
    */
   async open(mustBeWritable: boolean, readOnly = false, tookOver = false): Promise<void> {
     this.#isReadOnly = readOnly
-    if (!this.#log) return
-    const { inForce, entries } = await this.#replay(this.#log)
+    const read = this.#log && (await this.#replay(this.#log))
     const nowMs = this.#clock.wallMs()
+    if (mustBeWritable && this.#isStandalone && !read?.entries)
+      markBeginning(this.#journal.local, nowMs)
+    if (!this.#log || !read) return
+    const { inForce, entries } = read
     const isClockSet = readOnly || this.#isClockSet()
     for (const record of inForce.values()) {
       // The start needs more heap than any later moment.
