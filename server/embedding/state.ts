@@ -9,6 +9,7 @@ import type { Settings } from '../config/settings.ts'
 import { DirectoryLocks, type StateFiles } from '../storage/directory-locks.ts'
 import { workerPath } from '../storage/worker-path.ts'
 import { countRevocations } from '../token/revoke/stored.ts'
+import { takeOverState } from './migrate/new-folder.ts'
 import { staysInWorkingFolder } from './migrate/working-folder.ts'
 
 /** Watchers skip dot folders, and an install would empty `node_modules`. The development profile locks `.respcast` itself. */
@@ -81,8 +82,11 @@ function groupOf(config: Settings): string {
 async function layoutOf(config: Settings, isShared: boolean, log: Logger): Promise<Layout> {
   const isSet = (name: 'dir' | (typeof STATE_FILES)[number]): boolean =>
     config.source(name).kind !== 'default' && config.text(name) !== ''
-  if (isSet('dir') || isSet('token-log-file'))
+  if (isSet('dir') || isSet('token-log-file')) {
+    if (issuersOf(config).length > 0)
+      takeOverState(config, [join(config.cwd, HIDDEN), config.cwd], log)
     return { pathOf: workerPath, create: (folder, slot) => slot > 0 && createFolder(folder) }
+  }
   // `dir` itself stays, because relative paths of secrets start there.
   const hidden = config.inDir(HIDDEN)
   const namedAudit = isSet('token-audit-file') ? config.path('token-audit-file') : undefined

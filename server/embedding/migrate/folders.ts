@@ -30,8 +30,7 @@ export interface Folders {
 export async function mergeFolders(folders: Folders, log: Logger): Promise<object | undefined> {
   const { from, into, tokenLog, auditLog, sharesAudit } = folders
   const at = (folder: string, path: string): string => path && join(folder, basename(path))
-  const siblings = ['moderation', 'admin', 'data'].map((kind) => siblingPath(auditLog, kind))
-  const audits = sharesAudit || auditLog === '' ? [] : [auditLog, ...siblings]
+  const audits = sharesAudit ? [] : auditLogsOf(auditLog)
   const hasSource = (path: string): boolean => existsSync(at(from, path))
   if (![SNAPSHOT_NAME, tokenLog, ...audits.flatMap(rotationOf)].some(hasSource)) return undefined
   const suffix = `.merged-${Math.floor(systemClock.wallMs())}`
@@ -84,6 +83,16 @@ function mergeAudits(from: string, into: string, idOf: (entry: AuditEntry) => nu
     .map((line) => ({ line, atMs: timeOf(line) }))
     .sort((one, other) => one.atMs - other.atMs)
   createFileNow(into, [Buffer.from(lines.map(({ line }) => `${line}\n`).join(''))])
+}
+
+/** The audit log, those beside it, and their rotated files. */
+export function auditFilesOf(auditLog: string): string[] {
+  return auditLogsOf(auditLog).flatMap(rotationOf)
+}
+
+function auditLogsOf(auditLog: string): string[] {
+  const siblings = ['moderation', 'admin', 'data'].map((kind) => siblingPath(auditLog, kind))
+  return auditLog === '' ? [] : [auditLog, ...siblings]
 }
 
 function rotationOf(path: string): string[] {

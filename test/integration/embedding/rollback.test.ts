@@ -1,4 +1,4 @@
-import fs, { cpSync, readdirSync } from 'node:fs'
+import fs, { appendFileSync, cpSync, readdirSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
 import { expect, test, vi } from 'vitest'
@@ -20,7 +20,12 @@ const NEW = { history: 'news', 'history-save': true }
 const OLD = { ...NEW, dir: '.' }
 
 function application(more = {}) {
-  const { folder, start, warnings } = workingFolder()
+  const { folder, start: attach, warnings } = workingFolder()
+  function start(directives) {
+    // Unlike this release with a new `dir`, those take nothing over.
+    if (directives.dir) appendFileSync(join(folder, 'token.log'), '')
+    return attach(directives)
+  }
   /** Runs steps such as `ban ann`, and returns the state. */
   async function run(directives, ...steps) {
     const app = await start({ ...directives, ...more })

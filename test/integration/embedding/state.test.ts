@@ -7,6 +7,7 @@ import { createServer as createVite } from 'vite'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { attach } from '../../../server/embed.ts'
 import { workingFolder } from '../../support/application/attached.ts'
+import { folderWith } from '../../support/folder.ts'
 import { freePort } from '../../support/network/free-port.ts'
 import { TOKEN } from '../../support/application/host-application.ts'
 import { connectWebSocket } from '../../support/wire/resp-client.ts'
@@ -32,6 +33,29 @@ test('new state is in a folder that git ignores, and survives a restart', async 
   await expectKept(await start(SAVING))
   expect([readdirSync(folder), warnings()]).toEqual([['.respcast', 'secret'], []])
   expect(readFileSync(join(folder, '.respcast/embedded/.gitignore'), 'utf8')).toBe('*\n')
+})
+
+test.each([
+  ['the hidden folder', {}],
+  ['the working folder', IN_PLACE],
+])('a new dir takes over the state of %s, once', async (_, before) => {
+  const { folder, start } = workingFolder()
+  await use(await start({ ...SAVING, ...before }))
+  const moved = { ...SAVING, dir: folderWith(), 'jwt-secret-file': join(folder, 'secret') }
+  const app = await start(moved)
+  await expectKept(app)
+  expect((await app.audit()).entries).toMatchObject([{ action: 'revoke', target: 'ann' }])
+  await app.unban('ann')
+  await app.close()
+  expect(await (await start(moved)).banned()).toEqual([])
+  expect(await (await start(before)).banned()).toEqual(['jwt:ann'])
+})
+
+test('a new token-log-file takes over the bans of a server that still runs', async () => {
+  const { start } = workingFolder()
+  await (await start()).ban('ann')
+  const app = await start({ 'token-log-file': join(folderWith(), 'bans') })
+  expect(await app.banned()).toEqual(['jwt:ann'])
 })
 
 test('naming the audit log moves no other state', async () => {

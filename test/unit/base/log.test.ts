@@ -242,6 +242,7 @@ test('parts that serve peers write no line that is not sampled, but for their ow
       'embedding/host/routes.ts',
       'embedding/state.ts',
       'embedding/migrate/working-folder.ts',
+      'embedding/migrate/new-folder.ts',
       'embedding/unreachable.ts',
       'embedding/generated-secret.ts',
       // Once, for a proxy that is not trusted, and for a slow close.
