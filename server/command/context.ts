@@ -90,6 +90,8 @@ export interface Services extends Pick<ReadinessHost, 'admission' | 'authenticat
   readonly sharedClock: SharedClock
   readonly scheduler: Scheduler
   readonly startup: Pick<Startup, 'pending'>
+  /** A deploy may lose the token log. */
+  readonly isDisposable?: boolean
   readonly log: Logger
   /** For lines that a peer can cause. */
   readonly peerLog: PeerLog

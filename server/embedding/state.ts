@@ -42,6 +42,7 @@ export async function claimStateFiles(config: Settings, log: Logger): Promise<St
       create: (folder) => layout.create(folder, slot),
     }),
     statePath: (path) => path && layout.pathOf(path, slot),
+    isDisposable: process.env['NODE_ENV'] === 'production' && !hasChosenPlace(config),
   })
   if (issuersOf(config).length === 0) return stateOf(0)
   const logs: string[] = []
@@ -58,6 +59,11 @@ export async function claimStateFiles(config: Settings, log: Logger): Promise<St
     const state = stateOf(used[at] ?? at)
     if (await takeIfFree(state, config)) return state
   }
+}
+
+function hasChosenPlace(config: Settings): boolean {
+  const isSet = (name: 'dir' | 'token-log-file'): boolean => config.source(name).kind !== 'default'
+  return config.text('upstream') !== '' || isSet('dir') || isSet('token-log-file')
 }
 
 async function takeIfFree({ locks, statePath }: StateFiles, config: Settings): Promise<boolean> {

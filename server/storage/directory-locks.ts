@@ -7,6 +7,8 @@ export interface StateFiles {
   readonly locks: DirectoryLocks
   /** Maps the configured path of a state file to this server's own. Empty keeps that state in memory. */
   readonly statePath: (path: string) => string
+  /** The files are in production's working folder, which a deploy may replace, and no upstream has a copy. */
+  readonly isDisposable?: boolean
 }
 
 /** The locks of one server. Files in the same directory share a lock. */

@@ -14,7 +14,7 @@ type Reply = ReadonlyMap<string, RespValue>
 export const CONFIRM_ERRORS = {
   NOREPLICAS: 'Some gateways did not confirm the change. It applies on the others.',
   MISCONF:
-    'The change applies, but is not durable: the disk failed, or upstream-durability is not met.',
+    'The change applies, but is not durable: the disk failed, upstream-durability is not met, or an embedded server in production has no dir.',
 }
 
 /** Changes revocations. @throws {BackendError} Unless the change is durable, and every gateway has confirmed or is fenced. */

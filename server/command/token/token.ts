@@ -1,6 +1,6 @@
 import * as arg from '../argument.ts'
 import type { Request } from '../../resp/request.ts'
-import { REVOCATION_KINDS } from '../../token/revoke/revocation.ts'
+import { quotaOf, REVOCATION_KINDS } from '../../token/revoke/revocation.ts'
 import { ordersOf } from '../../token/revoke/order.ts'
 import { textsFrom } from '../arguments.ts'
 import { ADMIN, CONTAINER, helpOf } from '../container.ts'
@@ -15,6 +15,9 @@ import { lift, unrevoke } from './lift.ts'
 import { revocations } from './revocations.ts'
 
 const NOT_DURABLE = 'MISCONF revocation is in effect but not durable'
+
+const DISPOSABLE =
+  'MISCONF revocation is in effect, but a deploy can lose it. Set the directive dir to a folder that survives a deploy, or set upstream'
 
 const TOO_MANY = 'TRYAGAIN too many active revocations'
 
@@ -40,13 +43,17 @@ function revoke(context: CommandContext, request: Request): void | Promise<Compl
     }
     const merged = admitted.summaries.map((summary) => revocation.merge(summary))
     const begun = orders.map((order) => revocation.begin(order, revokerOf(context), admitted.atMs))
-    return finish(context, {
+    const finished = finish(context, {
       begun: [...merged, ...begun],
       ahead: begun.find(({ record }) => server.tokens.revocations.isAhead(record))?.record,
       wait: read.wait,
       notDurable: NOT_DURABLE,
       answer: (later, sessions) => later.integer(sessions),
     })
+    // Routine ones need no log: a server that finds none makes pages get new tokens.
+    if (!server.isDisposable || orders.every((order) => quotaOf(order) === 'routine'))
+      return finished
+    return finished.then(() => (later) => later.reply.error(DISPOSABLE))
   }
 }
 
