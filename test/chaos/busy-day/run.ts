@@ -1,8 +1,8 @@
 /**
- * A day of rechecks, sign-outs and removals on one server, in virtual time and with real files. It fails if a call fails, if a revoked
+ * A day of rechecks, sign-outs and removals through `attach`, in virtual time and with real files. It fails if a call fails, if a revoked
  * token works, or if the heap grows by a tenth after its second sample. It takes one sample for each lifetime.
  *
- * `npm run chaos -- busy-day [--hours 24 --rate 50 --users 1000000 --lifetime 3600 --seed 1]`
+ * `npm run chaos -- busy-day [--hours 24 --rate 50 --users 1000000 --seed 1] [--lifetime SECONDS]`
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -16,7 +16,7 @@ const { values: options } = parseArgs({
     hours: { type: 'string', default: '24' },
     rate: { type: 'string', default: '50' },
     users: { type: 'string', default: '1000000' },
-    lifetime: { type: 'string', default: '3600' },
+    lifetime: { type: 'string' },
     seed: { type: 'string', default: '1' },
   },
 })
@@ -29,9 +29,9 @@ const plan = {
   seconds: Number(options.hours) * 3600,
   perSecond: Number(options.rate),
   users: Number(options.users),
-  lifetimeSeconds: Number(options.lifetime),
-  dir,
+  lifetimeSeconds: options.lifetime ? Number(options.lifetime) : undefined,
 }
+process.chdir(dir)
 const heaps: number[] = []
 process.stdout.write(markdownTable(['hours', 'records', 'heap, MB', 'token log, MB'], []))
 const { calls, replays, violations } = await runDay(plan, ({ seconds, records, logBytes }) => {
