@@ -6,6 +6,7 @@ import { checkCall, isRecord } from './checks.ts'
 import { monotonicMs } from '../../shared/base/clock.ts'
 import type { Failure } from './outcome.ts'
 import { errorOf } from './requests/call-error.ts'
+import { generatedId } from './requests/generated-id.ts'
 import { isRequestScoped } from './requests/runtime.ts'
 import { Sender, type Call } from './requests/sender.ts'
 import type { Connection } from './settings.ts'
@@ -51,7 +52,7 @@ export class Transport {
       return batcher.publish(input, options)
     const operation = operationOf(name)
     const body = JSON.stringify(input)
-    const key = operation.repeat === 'with-id' ? crypto.randomUUID() : undefined
+    const key = operation.repeat === 'with-id' ? generatedId() : undefined
     const messages = Array.isArray(input['messages'])
       ? input['messages'].filter(isRecord)
       : undefined

@@ -12,3 +12,6 @@ export const RETRY_AGE_HEADER = 'respcast-retry-age'
 
 /** The most messages of one request. */
 export const MAX_BATCH_MESSAGES = 128
+
+/** Begins the ids that the backend library generates for its retries. They have their own quota, so they evict none that the application chose. */
+export const GENERATED_ID_PREFIX = '~auto:'

@@ -5,6 +5,7 @@ import {
   GUESTS_PART,
   KEY_REUSED,
   NEARLY_FULL,
+  ownerOf,
   SAMPLED_USERS,
   SWEPT_IDS,
   type IdLimits,
@@ -30,7 +31,7 @@ export interface SavedId extends Pick<Once, 'user' | 'id'>, Pick<Used, 'digest' 
 
 type NewId = Pick<
   Once,
-  'user' | 'id' | 'isGuest' | 'digest' | 'nowMs' | 'limits' | 'evicted' | 'lostMs'
+  'user' | 'id' | 'isGuest' | 'isGenerated' | 'digest' | 'nowMs' | 'limits' | 'evicted' | 'lostMs'
 >
 
 /** The ids of one user, oldest first. */
@@ -56,7 +57,7 @@ export class MemoryIds {
   ): PublishAnswer | undefined {
     const { index, instead } = once
     const key = keyOf(once)
-    // A snapshot of 0.5.0 has a guest's ids under its own name.
+    // Older snapshots have a guest's ids, and generated ones, under the user's own name.
     const stored =
       this.#users.get(key.user)?.get(key.id) ?? this.#users.get(once.user)?.get(once.id)
     const known = stored && stored.endsMs > once.nowMs ? stored : undefined
@@ -189,7 +190,7 @@ export class MemoryIds {
 }
 
 /** The list that has an id, and its name there. */
-function keyOf(once: Pick<Once, 'user' | 'id' | 'isGuest'>): Pick<Once, 'user' | 'id'> {
+function keyOf(once: NewId): Pick<Once, 'user' | 'id'> {
   const { user, id, isGuest } = once
-  return isGuest ? { user: GUESTS, id: `${user.length} ${user}${id}` } : once
+  return { user: ownerOf(once), id: isGuest ? `${user.length} ${user}${id}` : id }
 }

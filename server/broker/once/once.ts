@@ -40,6 +40,8 @@ export interface Once {
   readonly user: string
   readonly id: string
   readonly isGuest?: boolean | undefined
+  /** The backend library made the id up for its own retries. */
+  readonly isGenerated?: boolean | undefined
   /** Of all messages that share the id, as their publisher sent them. Only an HTTP batch has several. */
   readonly digest: string
   /** The position of this message among them. */
@@ -59,6 +61,12 @@ export interface Once {
   lostMs?: number | undefined
   /** In a nearly full store, the most ids that any user has, or for a guest those of all guests. Further ones would evict that user's own. */
   share?: number | undefined
+}
+
+/** Returns the name under which an id counts against `maxIdsPerUser`, and is evicted. */
+export function ownerOf(once: Pick<Once, 'user' | 'isGuest' | 'isGenerated'>): string {
+  if (once.isGuest) return GUESTS
+  return once.isGenerated ? `generated for ${once.user}` : once.user
 }
 
 export function idLimitsOf(settings: Settings, isBackend = false): IdLimits {

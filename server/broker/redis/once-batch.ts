@@ -4,7 +4,7 @@ import { byteStringOf } from '../../delivery/segment.ts'
 import type { Message } from '../../pubsub/registry.ts'
 import { itemsOf, numbersOf } from '../../upstream/replies.ts'
 import { NOT_PUBLISHED, type PublishAnswer } from '../answer.ts'
-import { digestOf, GUESTS, KEY_REUSED, type Once } from '../once/once.ts'
+import { digestOf, KEY_REUSED, ownerOf, type Once } from '../once/once.ts'
 import { UNPUBLISHED } from './once-script.ts'
 
 /** Room for a full request of `respcast/backend`, and far below any size limit of an upstream. A larger message goes alone. */
@@ -25,9 +25,9 @@ export interface OnceMessage {
 }
 
 type Done = (answer: PublishAnswer) => void
-type Publisher = Pick<Once, 'user' | 'isGuest' | 'limits'>
+type Publisher = Pick<Once, 'user' | 'isGuest' | 'isGenerated' | 'limits'>
 
-/** Consecutive messages of one user, as one call of `PUBLISH_ONCE`. Its bounds keep the script short, and within Lua's limit for `unpack`. */
+/** Consecutive messages of one user and owner, as one call of `PUBLISH_ONCE`. Its bounds keep the script short, and within Lua's limit for `unpack`. */
 export class OnceBatch {
   readonly args: string[]
   bytes = 0
@@ -41,12 +41,11 @@ export class OnceBatch {
    * @param keptIds A store between both limits only stops growing.
    */
   constructor(publisher: Publisher, maxIds: number, keptIds = maxIds) {
-    const { user, isGuest } = publisher
     const { windowMs, maxIdsPerUser, keptMs = 0 } = publisher.limits
-    const maxOwn = isGuest ? keptIds : maxIdsPerUser
+    const maxOwn = publisher.isGuest ? keptIds : maxIdsPerUser
     const limits = [windowMs, `${maxIds} ${keptIds}`, maxOwn, keptMs].map(String)
     this.#publisher = publisher
-    this.args = [digestOf([isGuest ? GUESTS : user]), ...limits, '']
+    this.args = [digestOf([ownerOf(publisher)]), ...limits, '']
   }
 
   static bytesOf({ message, once, note }: OnceMessage): number {
@@ -54,13 +53,14 @@ export class OnceBatch {
     return OVERHEAD_BYTES + message.key.length + payloadBytes + (note?.payload.length ?? 0)
   }
 
-  accepts({ user, isGuest, limits }: Publisher, bytes: number): boolean {
+  accepts({ user, isGuest, isGenerated, limits }: Publisher, bytes: number): boolean {
     const own = this.#publisher
     return (
       this.#pending.length < MAX_BATCH_MESSAGES &&
       this.bytes + bytes <= MAX_BYTES &&
       user === own.user &&
       isGuest === own.isGuest &&
+      isGenerated === own.isGenerated &&
       limits.windowMs === own.limits.windowMs &&
       limits.maxIds === own.limits.maxIds &&
       limits.maxIdsPerUser === own.limits.maxIdsPerUser &&

@@ -1,3 +1,4 @@
+import { GENERATED_ID_PREFIX } from '../../../shared/protocol/retry-window.ts'
 import type { Client } from '../../client/client.ts'
 import { PublishesInFlight } from '../../client/in-flight.ts'
 import type { Gate } from '../../delivery/gates.ts'
@@ -127,10 +128,13 @@ type Sender = Pick<CommandContext, 'client' | 'server'>
 function onceOf({ client, server }: Sender, request: Request, instead: Once['instead']): Once {
   const own = request instanceof PublishRequest ? request : undefined
   const part = own?.part
+  const id = request.text(1)
   return {
     user: client.identity.user.name,
-    id: request.text(1),
+    id,
     isGuest: client.isGuest,
+    // A token must not get a second quota.
+    isGenerated: !client.identity.token && id.startsWith(GENERATED_ID_PREFIX),
     digest:
       part?.digest ??
       digestOf([request.bytes(request.count - 2), request.bytes(request.count - 1)]),

@@ -1,6 +1,7 @@
 import { operationOf, type ResultOf } from '../../../shared/operations/table.ts'
 import type { Failure } from '../outcome.ts'
 import { errorOf } from '../requests/call-error.ts'
+import { generatedId } from '../requests/generated-id.ts'
 import type { Call, Encoded } from '../requests/sender.ts'
 import type { RequestSize } from './request-size.ts'
 
@@ -69,7 +70,7 @@ export class Batch implements Call {
   encode(dropsIds: boolean): Encoded {
     if (dropsIds) this.#wasRejected = false
     // Other messages at the same indexes need other ids.
-    if (this.#pending.size !== this.#sent.length) this.#key = crypto.randomUUID()
+    if (this.#pending.size !== this.#sent.length) this.#key = generatedId()
     const key = this.#key
     const sent = (this.#sent = [...this.#pending])
     const [first] = sent

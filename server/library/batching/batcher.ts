@@ -11,7 +11,7 @@ const BUSY_REQUESTS = 2
 const LINGER_MS = 10
 
 /** A retry adds an id to each message. */
-const ID_BYTES = 52
+const ID_BYTES = 54
 
 type Fields = Record<string, unknown>
 type Send = (batch: Batch) => Promise<Fields | undefined>

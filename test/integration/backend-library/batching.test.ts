@@ -4,10 +4,13 @@ import { expect, test } from 'vitest'
 import { backendAt, backendDirectives } from '../../support/application/backend-library.ts'
 import { opener } from '../../support/wire/opened.ts'
 import { batchingSuite } from './batching.suite.ts'
+import { ownIdsSuite } from './own-ids.suite.ts'
 
 batchingSuite()
 
 const open = opener()
+
+ownIdsSuite((directives) => open.server({ directives }))
 
 /** Forwards TCP. After `forget`, it drops the packets of all open connections, as a NAT does after its timeout. */
 async function natBefore(port) {

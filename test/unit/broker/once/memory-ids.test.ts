@@ -3,8 +3,10 @@ import { LOSS_LINES } from '../../../../server/base/log.ts'
 import { NOT_PUBLISHED, UNKNOWN, type PublishAnswer } from '../../../../server/broker/answer.ts'
 import { MemoryIds } from '../../../../server/broker/once/memory-ids.ts'
 import { KEY_REUSED, type Once } from '../../../../server/broker/once/once.ts'
+import { generatedId } from '../../../../server/library/requests/generated-id.ts'
 import { recordedLog } from '../../../support/core/recorded-log.ts'
 import { TestCore } from '../../../support/core/test-core.ts'
+import { tokenFor } from '../../../support/token/tokens.ts'
 
 const LIMITS = { windowMs: 1_000, maxIds: 100, maxIdsPerUser: 60 }
 
@@ -154,3 +156,22 @@ test.each([
     )
   },
 )
+
+test.each([
+  ['a backend', undefined, 1],
+  ['a token', tokenFor({ channels: ['chat'] }), 0],
+])('only a backend has a second quota for generated ids: %s', async (_, token, repeats) => {
+  const core = new TestCore({ 'publish-max-ids-per-user': '3' })
+  const publisher = core.connect(token ? { transport: 'websocket', token } : {})
+  await publisher.sendAndWait('PING')
+  for (const id of ['order-17', ...Array.from({ length: 5 }, generatedId), 'order-17'])
+    expect(publisher.send('XPUBLISH', id, 'chat', 'a')).toBe(':0\r\n')
+  expect(core.counters.publishRepeats).toBe(repeats)
+})
+
+test.each([true, false])('a generated id survives a snapshot that had it marked: %s', (mark) => {
+  const [before, after] = [new Bed(), new Bed()]
+  before.send({ isGenerated: mark })
+  after.ids.restore([...before.ids.saved()], LIMITS, 0)
+  expect(after.send({ isGenerated: true })).toBe('repeat 1')
+})
