@@ -23,8 +23,8 @@ export interface LocalSubscriptions {
   patterns(): Iterable<{ readonly name: string }>
 }
 
-/** Answers that have not come by then are left out, in ms. */
-export const ANSWER_MS = 250
+/** An unanswered question is sent again this often: a gateway may have missed it in a reconnect, or dropped it. */
+const REPEAT_MS = 1_000
 
 /** Bytes of items in one message, unless a single item is larger. */
 const PART_BYTES = 65_536
@@ -36,7 +36,7 @@ const MOST_MESSAGE_BYTES = QUESTION_BYTES + 1_024
 const ANSWERS_BYTES = 8_388_608
 const ANSWER_BYTES = 2_097_152
 
-/** Questions of this gateway at a time; further ones are answered without the others. */
+/** Questions of this gateway at a time; further ones wait in a queue. */
 const MOST_OPEN = 64
 /** Gateways that may answer, expected or not. */
 const MOST_NODES = 4_096
@@ -89,7 +89,11 @@ export class Questions {
   readonly #id: string
   readonly #local: LocalSubscriptions
   readonly #others: () => readonly string[]
+  readonly #leaseMs: number
+  readonly #onUnknownPeer: () => void
   readonly #open = new Map<number, OpenQuestion>()
+  /** Each starts a question. */
+  readonly #queued = new Set<() => void>()
   #number = 0
   #work = MOST_WORK
   #workMs: number
@@ -103,6 +107,9 @@ export class Questions {
     readonly local: LocalSubscriptions
     /** Ids of the other gateways whose leases last. */
     readonly others: () => readonly string[]
+    readonly leaseMs: number
+    /** Called when a gateway asks that is not among `others`. */
+    readonly onUnknownPeer: () => void
   }) {
     this.#clock = parts.clock
     this.#line = parts.line
@@ -110,6 +117,8 @@ export class Questions {
     this.#id = parts.id
     this.#local = parts.local
     this.#others = parts.others
+    this.#leaseMs = parts.leaseMs
+    this.#onUnknownPeer = parts.onUnknownPeer
     this.#workMs = parts.clock.monotonicMs()
   }
 
@@ -183,8 +192,10 @@ export class Questions {
     }
     this.#work -= MESSAGE_WORK + payload.length / BYTES_PER_WORK
     const question = decodeQuestion(payload)
-    if (question?.kind === 'counts') this.#answerCounts(question)
-    else if (question !== undefined) this.#answerItems(question)
+    if (question === undefined) return
+    if (!this.#others().includes(question.from)) this.#onUnknownPeer()
+    if (question.kind === 'counts') this.#answerCounts(question)
+    else this.#answerItems(question)
   }
 
   /** A message on the channel of confirmations. @returns False if it is no answer. */
@@ -212,7 +223,17 @@ export class Questions {
     }
   }
 
-  /** Asks the other gateways. @returns True if all that were there have answered in whole, and in time. */
+  /** Makes the others notice this gateway before their next heartbeat, so that they wait for its answers. */
+  announce(): void {
+    this.#send({ number: 0, kind: 'counts', space: 'channel', mostBytes: 0 }, [[]])
+  }
+
+  /**
+   * Asks the other gateways, and waits until each has answered or lost its lease, for at most one lease. It never fails, because an
+   * error reply ends a Socket.IO process.
+   *
+   * @returns True if all have answered in whole.
+   */
   #ask(
     kind: Question['kind'],
     space: PublishSpace,
@@ -221,16 +242,29 @@ export class Questions {
   ): Promise<boolean> {
     const expected = new Set(this.#others())
     if (expected.size === 0 || messages.length === 0) return Promise.resolve(true)
-    if (!this.#line.isUp || this.#open.size >= MOST_OPEN) return Promise.resolve(false)
     const number = ++this.#number
     const mostBytes = Math.min(ANSWER_BYTES, Math.floor(ANSWERS_BYTES / expected.size))
     return new Promise((resolve) => {
-      const finish = (): void => {
-        timer.cancel()
-        this.#open.delete(number)
-        resolve(isAnswered(question) && [...question.answers.values()].every(isComplete))
+      const send = (): void => this.#send({ number, kind, space, mostBytes }, messages)
+      const start = (): void => {
+        this.#open.set(number, question)
+        send()
       }
-      const timer = this.#clock.after(ANSWER_MS, finish)
+      const finish = (): void => {
+        deadline.cancel()
+        repeat.cancel()
+        resolve(isAnswered(question) && [...question.answers.values()].every(isComplete))
+        this.#queued.delete(start)
+        if (!this.#open.delete(number)) return
+        const [next] = this.#queued
+        if (next && this.#queued.delete(next)) next()
+      }
+      const deadline = this.#clock.after(this.#leaseMs, finish)
+      const repeat = this.#clock.every(REPEAT_MS, () => {
+        const live = this.#others().filter((node) => expected.has(node))
+        if (isAnswered(question, live)) finish()
+        else if (this.#open.has(number)) send()
+      })
       const question: OpenQuestion = {
         expected,
         answers: new Map(),
@@ -238,13 +272,20 @@ export class Questions {
         finish,
         bytesLeft: 2 * ANSWERS_BYTES,
       }
-      this.#open.set(number, question)
-      for (const [part, items] of messages.entries()) {
-        const isLast = part === messages.length - 1
-        const message = { from: this.#id, number, kind, space, part, isLast, mostBytes, items }
-        this.#publish(this.#names.questions, encodeQuestion(message))
-      }
+      if (this.#open.size < MOST_OPEN) start()
+      else this.#queued.add(start)
     })
+  }
+
+  #send(
+    head: Pick<Question, 'number' | 'kind' | 'space' | 'mostBytes'>,
+    messages: readonly (readonly string[])[],
+  ): void {
+    for (const [part, items] of messages.entries()) {
+      const isLast = part === messages.length - 1
+      const message = { ...head, from: this.#id, part, isLast, items }
+      this.#publish(this.#names.questions, encodeQuestion(message))
+    }
   }
 
   #answerCounts(question: Question): void {
@@ -315,7 +356,7 @@ export class Questions {
   /** What the upstream says, if it comes in time. */
   #inTime<Value>(asked: Promise<Asked<Value>>): Promise<Asked<Value> | undefined> {
     return new Promise((resolve) => {
-      const timer = this.#clock.after(ANSWER_MS, () => resolve(undefined))
+      const timer = this.#clock.after(this.#leaseMs, () => resolve(undefined))
       void asked.then((answer) => {
         timer.cancel()
         resolve(answer)
@@ -349,8 +390,11 @@ function progressOf({ answers }: OpenQuestion, node: string): Progress | undefin
 }
 
 /** Reports whether all gateways that are waited for have sent all that they send. */
-function isAnswered({ expected, answers }: OpenQuestion): boolean {
-  for (const node of expected) {
+function isAnswered(
+  { expected, answers }: OpenQuestion,
+  nodes: Iterable<string> = expected,
+): boolean {
+  for (const node of nodes) {
     const progress = answers.get(node)
     if (progress === undefined || !hasEnded(progress)) return false
   }

@@ -162,6 +162,8 @@ export class SharedControl implements Control, ControlUser {
       id,
       local: parts.local,
       others: () => this.#roster.live.map((node) => node.id),
+      leaseMs: settings.seconds('upstream-lease') * 1_000,
+      onUnknownPeer: () => this.#tick(),
     })
     this.calls = new Calls({ clock, log, line, names, signature: parts.signature, id, fleet: this })
     this.#acknowledgements = new Acknowledgements({ line, names, id })
@@ -696,6 +698,7 @@ export class SharedControl implements Control, ControlUser {
       log.info('users and revocations are synced: serving clients again')
     }
     this.#wasServing = true
+    this.questions.announce()
     line.admit()
     for (const listener of this.#listeners) listener(false)
   }

@@ -54,7 +54,8 @@ export const CONTROL = [
     type: 'counter',
     labels: ['outcome'],
     help: 'Fleet-wide PUBSUB queries, by outcome: answered fully or partially here, or dropped as too costly to answer for another gateway.',
-    details: 'Outcomes: `whole`, `partial` (no answer in 250 ms, or too many names), `dropped`.',
+    details:
+      'Outcomes: `whole`, `partial` (a gateway or the upstream never answered, or too many names), `dropped`.',
     info: {
       section: 'Control',
       name: 'control_questions',

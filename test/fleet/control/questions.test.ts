@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { opener } from '../../support/wire/opened.ts'
@@ -114,30 +115,15 @@ describe.each(KINDS)('PUBSUB of three gateways before %s', (_kind, startUpstream
     expect(await everywhere(['PUBSUB', 'NUMPAT'], [3])).toEqual([[3], [3], [3]])
   })
 
-  test('is whole while all gateways answer, and partial while one does not', async () => {
+  test('waits for a gateway that pauses', async () => {
     const [one, two, three] = gateways
-    const partial = async (): Promise<number> => {
-      const info = textOf(await askNode(one!, 'INFO', 'control'))
-      return Number(/control_questions:.*partial=(\d+)/.exec(info)?.[1])
-    }
-    await subscribed(two!.port, 'SUBSCRIBE', 'paused')
-    await subscribed(three!.port, 'SUBSCRIBE', 'paused')
-    // A gateway that stalls for 250 ms does not answer either.
-    let before = 0
-    let answer: RespValue = []
-    await waitUntil('an answer is whole', async () => {
-      before = await partial()
-      answer = await askNode(one!, 'PUBSUB', 'NUMSUB', 'paused')
-      return (await partial()) === before
-    })
-    expect(itemsOf(answer)).toEqual(['paused', 2])
+    for (const { port } of [two!, three!, three!, three!])
+      await subscribed(port, 'SUBSCRIBE', 'paused')
     three!.pause()
-    try {
-      await askNode(one!, 'PUBSUB', 'NUMSUB', 'paused')
-      expect(await partial()).toBe(before + 1)
-    } finally {
-      three!.resume()
-    }
+    const answer = askNode(one!, 'PUBSUB', 'NUMSUB', 'paused')
+    await sleep(400)
+    three!.resume()
+    expect(itemsOf(await answer)).toEqual(['paused', 4])
   })
 })
 

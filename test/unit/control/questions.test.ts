@@ -30,6 +30,12 @@ function outcomesOf({ control }: FleetGateway): Record<string, number> {
   return Object.fromEntries(control.questions.outcomes)
 }
 
+/** Lets one lease pass, after which every question has its answer. */
+async function afterLease<T>(fleet: Fleet, asked: Promise<T>): Promise<T> {
+  await fleet.pass(10_000, 500)
+  return Promise.race([asked, Promise.reject(new Error('no answer within a lease'))])
+}
+
 const counts = (
   fleet: Fleet,
   gateway: FleetGateway,
@@ -162,18 +168,52 @@ describe('An answer', () => {
     expect(fleet.clock.monotonicMs()).toBe(beforeMs)
   })
 
-  test('comes after 250 ms without those who did not answer, and is metered', async () => {
+  test.each([400, 3_000])('waits for a gateway that stalls for %i ms', async (ms) => {
+    const { fleet, gateways } = await fleetOf(2)
+    const [one, two] = gateways
+    for (const gateway of gateways) subscribe(gateway, 'channel', 'a', 2)
+    two!.local.add('channel', 'b')
+    two!.local.add('pattern', 'c*')
+    two!.model.line.hold()
+    const { questions } = one!.control
+    const asked = Promise.all([
+      questions.counts('channel', ['a']),
+      questions.names('channel', undefined),
+      questions.patterns(),
+    ])
+    await fleet.pass(ms)
+    two!.model.line.release()
+    expect(await fleet.outcome(asked)).toEqual([[4], new Set(['a', 'b']), 1])
+    expect(outcomesOf(one!)).toMatchObject({ whole: 3, partial: 0 })
+  })
+
+  test.each(['asks', 'answers'])('waits while the gateway that %s reconnects', async (role) => {
+    const { fleet, gateways } = await fleetOf(2)
+    const [one, two] = gateways
+    subscribe(two!, 'channel', 'a', 2)
+    const { model } = role === 'asks' ? one! : two!
+    model.cut()
+    const asked = one!.control.questions.counts('channel', ['a'])
+    await fleet.pass(400)
+    model.connect()
+    expect(await fleet.outcome(asked)).toEqual([2])
+  })
+
+  test('includes a gateway that has joined since the last heartbeat', async () => {
+    const { fleet, gateways } = await fleetOf(1)
+    const two = await fleet.add()
+    subscribe(two, 'channel', 'a', 3)
+    expect(await counts(fleet, gateways[0]!, ['a'])).toEqual([3])
+  })
+
+  test('comes without a crashed gateway when its lease ends, and is metered', async () => {
     const { fleet, gateways } = await fleetOf(3)
     const [one, two, three] = gateways
-    for (const gateway of gateways) subscribe(gateway, 'channel', 'a', 2)
-    two!.model.line.hold()
-    const beforeMs = fleet.clock.monotonicMs()
-    // The link of the one that is silent counts as a native subscriber.
-    expect(await counts(fleet, one!, ['a'])).toEqual([5])
-    expect(fleet.clock.monotonicMs() - beforeMs).toBe(260)
+    subscribe(three!, 'channel', 'a', 2)
+    fleet.kill(two!)
+    await fleet.pass(7_000)
+    expect(await counts(fleet, one!, ['a'])).toEqual([2])
     expect(outcomesOf(one!)).toMatchObject({ whole: 0, partial: 1 })
-    two!.model.line.release()
-    expect(await counts(fleet, three!, ['a'])).toEqual([6])
   })
 
   test('does not wait for a gateway whose lease has lapsed', async () => {
@@ -193,8 +233,9 @@ describe('An answer', () => {
       const [one, two] = gateways
       subscribe(two!, 'channel', 'a', 2)
       one!.model.line.subscriptions.state = state
-      expect(await counts(fleet, one!, ['a'])).toEqual([2])
-      expect(await names(fleet, one!)).toEqual(['a'])
+      const { questions } = one!.control
+      expect(await afterLease(fleet, questions.counts('channel', ['a']))).toEqual([2])
+      expect(await afterLease(fleet, questions.names('channel', undefined))).toEqual(new Set('a'))
       expect(outcomesOf(one!)).toMatchObject({ whole: 0, partial: 2 })
     },
   )
@@ -206,7 +247,7 @@ describe('An answer', () => {
     subscribe(two!, 'channel', 'a', 2)
     one!.model.cut()
     one!.model.line.subscriptions.state = 'silent'
-    expect(await counts(fleet, one!, ['a'])).toEqual([2])
+    expect(await afterLease(fleet, one!.control.questions.counts('channel', ['a']))).toEqual([2])
     expect(outcomesOf(one!)['partial']).toBe(1)
   })
 
@@ -227,7 +268,7 @@ describe('An answer', () => {
     forge(1, '7 9', STRANGER)
     forge(1, 'nonsense', `${STRANGER.slice(1)}0`)
     fleet.server.publish(ackOf(id), Buffer.from('=nonsense'))
-    expect(await fleet.outcome(asked)).toEqual([5])
+    expect(await afterLease(fleet, asked)).toEqual([5])
   })
 
   test('is not taken beyond 16 MB, whoever sends it', async () => {
@@ -240,19 +281,19 @@ describe('An answer', () => {
       const answer = { node: STRANGER, number: 1, part, state: 'more', items } as const
       fleet.server.publish(ackOf(one!.control.self.id), encodeAnswer(answer))
     }
-    expect([...(await fleet.outcome(asked))]).toHaveLength(15)
+    expect([...(await afterLease(fleet, asked))]).toHaveLength(15)
   })
 
-  test('leaves the others out where 64 questions wait for theirs already', async () => {
+  test('is whole for more questions than may be open at once', async () => {
     const { fleet, gateways } = await fleetOf(2)
     const [one, two] = gateways
     subscribe(two!, 'channel', 'a', 2)
     two!.model.line.hold()
-    const asked = Array.from({ length: 65 }, () => one!.control.questions.counts('channel', ['a']))
+    const asked = Array.from({ length: 200 }, () => one!.control.questions.counts('channel', ['a']))
+    await fleet.pass(400)
     two!.model.line.release()
-    const found = await Promise.all(asked.map((answer) => fleet.outcome(answer)))
-    expect(found.map(([count]) => count)).toEqual([...Array.from({ length: 64 }, () => 2), 1])
-    expect(outcomesOf(one!)).toMatchObject({ whole: 64, partial: 1 })
+    expect(new Set((await fleet.outcome(Promise.all(asked))).flat())).toEqual(new Set([2]))
+    expect(outcomesOf(one!)).toMatchObject({ whole: 200, partial: 0 })
   })
 })
 
