@@ -56,6 +56,7 @@ export function invokeInProcess(host: InProcessHost): Invoke {
     host.clients.setIdentity(caller.client, { user, ceilings: [], token: undefined })
     caller.client.authenticate()
     const link = new CallerLink(caller, host.scheduler)
+    link.hasUpstream = host.config.text('upstream') !== ''
     let timer: Timer | undefined
     let abort = (): void => {}
     try {

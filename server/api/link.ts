@@ -26,6 +26,7 @@ export class CallerLink implements Link {
   readonly defaultId: string | undefined
   readonly forEach: Link['forEach'] = (items, visit) => visitAll(this.#scheduler, items, visit)
   spill: Link['spill']
+  hasUpstream: Link['hasUpstream']
   readonly #caller: Caller
   readonly #scheduler: Scheduler
   readonly #settings: Settings | undefined

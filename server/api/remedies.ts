@@ -23,6 +23,7 @@ export function withRemedies(link: Link, commands: readonly string[]): Link {
   }
   return {
     defaultId: link.defaultId,
+    hasUpstream: link.hasUpstream,
     maxTokenBytes: link.maxTokenBytes,
     forEach: link.forEach,
     spill: link.spill,

@@ -37,10 +37,11 @@ export function publishMethods(
   operations: OperationMethods,
   tracing: Tracing | undefined,
   peerLog: PeerLog,
-): Record<keyof RespcastHandle, Method<number>> {
-  const operation = operations.publish as Method<number>
+): Record<keyof RespcastHandle, Method<number | undefined>> {
+  const operation = operations.publish as Method<number | undefined>
+  const hasUpstream = core.config.text('upstream') !== ''
   /** The values may come from a user, so they must not crash an application that ignores the promise. */
-  const logged = (result: Promise<number>): Promise<number> => {
+  const logged = (result: Promise<number | undefined>): Promise<number | undefined> => {
     result.catch((error: Error) => peerLog.write('invalidText', () => ({ cause: error.message })))
     return result
   }
@@ -55,7 +56,7 @@ export function publishMethods(
     name: keyof RespcastHandle,
     channel: unknown,
     payload: unknown,
-  ): Promise<number> => {
+  ): Promise<number | undefined> => {
     const error = errorOf('channel', channel) ?? errorOf('payload', payload)
     if (error) return logged(Promise.reject(error))
     const message = { channel: copyOf(channel), payload: copyOf(payload) }
@@ -67,7 +68,7 @@ export function publishMethods(
     }
     if (core.hasStopped()) return logged(Promise.reject(stoppedError()))
     const promise = tracing ? tracing.publish(name, message, undefined, run) : run()
-    return Object.assign(promise, MUST_BE_AWAITED)
+    return Object.assign(hasUpstream ? promise.then(() => undefined) : promise, MUST_BE_AWAITED)
   }
   return {
     publish(...args) {

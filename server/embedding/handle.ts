@@ -9,15 +9,18 @@ export interface RespcastHandle {
   /**
    * PUBLISH. Texts are encoded as UTF-8.
    *
-   * @returns The receivers, as PUBLISH counts them. It rejects with `ERR_NOT_PUBLISHED` while the upstream cannot be reached.
+   * @returns The receiver count, or undefined with an upstream. It rejects with `ERR_NOT_PUBLISHED` while the upstream cannot be reached.
    */
   publish: (
     channel: string | Uint8Array,
     payload: string | Uint8Array,
     options?: PublishOptions,
-  ) => Promise<number>
+  ) => Promise<number | undefined>
   /** SPUBLISH. */
-  spublish: (channel: string | Uint8Array, payload: string | Uint8Array) => Promise<number>
+  spublish: (
+    channel: string | Uint8Array,
+    payload: string | Uint8Array,
+  ) => Promise<number | undefined>
 }
 
 /** The publishing methods of `app.respcast`, with `onPublish` and `position`. */

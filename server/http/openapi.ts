@@ -1,5 +1,6 @@
 import fastifySwagger from '@fastify/swagger'
 import fastify, { type FastifyInstance, type FastifySchema, type RouteOptions } from 'fastify'
+import { EXACT } from '../../shared/operations/error.ts'
 import { RESPCAST_VERSION } from '../base/version.ts'
 import { MAX_STATE_BYTES, MAX_STATE_TTL_MS } from '../presence/store.ts'
 import { DEFAULT_COUNT } from './history/page.ts'
@@ -398,6 +399,7 @@ const SCHEMAS = {
         minimum: 0,
         description: 'Receiver count, as returned by PUBLISH.',
       },
+      exact: { type: 'boolean', description: EXACT.description ?? '' },
     },
   },
   Message: {

@@ -28,7 +28,7 @@ export type EmitMethod = (
   event: string,
   data?: unknown,
   options?: EmitOptions,
-) => Promise<number>
+) => Promise<number | undefined>
 
 type Payloads = (string | Uint8Array)[]
 
@@ -60,7 +60,10 @@ export function emitMethod(
       }
       return publish(channels[at] as string, payload, passed.length > 0 ? own : undefined)
     })
-    return (await Promise.all(counts)).reduce((sum, count) => sum + count, 0)
+    return (await Promise.all(counts)).reduce<number | undefined>(
+      (sum, count) => (sum === undefined || count === undefined ? undefined : sum + count),
+      0,
+    )
   }
   return (...args) => reportUnawaited(emit(...args), report)
 }

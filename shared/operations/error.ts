@@ -19,6 +19,11 @@ const CAUSE = {
   retry: boolean('The same request may succeed later or at another gateway, and is safe to send.'),
 }
 
+/** The field beside a receiver count. */
+export const EXACT = boolean(
+  'False with an upstream, where the count is not the number of receivers. Otherwise absent.',
+)
+
 /** The `error` of a failed operation's response. */
 export const ERROR = object(CAUSE, {
   argument: string('The argument that is wrong, missing or unknown.'),
@@ -28,6 +33,7 @@ export const ERROR = object(CAUSE, {
     'For a batch: the outcome of each message.',
     orNull(integer('The receiver count, or null if the message failed.')),
   ),
+  exact: EXACT,
   errors: list('For a batch: the error of each message, or null.', orNull(object(CAUSE))),
 })
 
@@ -60,6 +66,8 @@ export class BackendError extends Error implements ErrorCause {
   declare readonly position?: string
   /** For a batch: each message's receiver count, or null if it failed. */
   declare readonly receivers?: (number | null)[]
+  /** False if `receivers` only shows which messages were published, as with an upstream. */
+  declare readonly exact?: boolean
   /** The status of a response that does not come from the backend API, such as a proxy's. */
   declare readonly httpStatus?: number
   readonly #fields: ErrorFields

@@ -60,14 +60,14 @@ export interface OperationMethods extends PlainMethods {
     this: void,
     messages: readonly BatchMessage[],
     options?: CallOptions,
-  ): Promise<number[]>
+  ): Promise<(number | undefined)[]>
   /** Publishes a message, and returns the receiver count. */
   publish(
     this: void,
     channel: string,
     payload: string | Uint8Array,
     options?: PublishOptions,
-  ): Promise<number>
+  ): Promise<number | undefined>
   /** Returns the position from which a page receives every later message of a channel. */
   position(this: void, channel: string, options?: CallOptions): Promise<string>
 }
@@ -98,7 +98,8 @@ export function methodsOf(invoke: Invoke, cutoffMs: () => number): OperationMeth
       // These two return bare values, as the plugin's methods of the same names do.
       if (name === 'position') return result['position']
       if (name !== 'publish') return result
-      const { receivers, results } = result as ResultOf<'publish'>
+      const { receivers, exact, results } = result as ResultOf<'publish'>
+      if (exact === false) return results?.map(() => undefined)
       return results?.map((each) => each.receivers) ?? receivers
     }
   const methods = Object.fromEntries(OPERATION_NAMES.map((name) => [name, method(name)]))

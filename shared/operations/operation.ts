@@ -11,6 +11,8 @@ export interface Link {
   sendAll?(commands: readonly (readonly CommandArgument[])[]): Promise<RespValue[]>
   /** The id of messages that have none: a request's `Idempotency-Key`. */
   readonly defaultId?: string | undefined
+  /** The server is a gateway, whose receiver counts are not exact. */
+  readonly hasUpstream?: boolean | undefined
   /** The ACL user, for error messages. */
   readonly user?: string | undefined
   /** The environment variable with that user's channels. */

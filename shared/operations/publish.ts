@@ -14,6 +14,7 @@ import { errorPrefix } from '../protocol/error-prefix.ts'
 import {
   BackendError,
   badArgument,
+  EXACT,
   fieldsOfLine,
   unknownOutcome,
   type ErrorFields,
@@ -74,6 +75,7 @@ export const publish = operation({
   result: object(
     { receivers: integer('The receiver count, as PUBLISH returns it. For a batch, the sum.') },
     {
+      exact: EXACT,
       results: list(
         'For a batch: one for each message.',
         object({ receivers: integer('Its receiver count.') }),
@@ -91,11 +93,12 @@ export const publish = operation({
   async run(link, input) {
     const { messages } = input
     const { defaultId } = link
+    const exact = exactness(!link.hasUpstream)
     if (messages === undefined) {
       const command = commandOf(input, '', defaultId)
       const reply = await link.send(command)
       if (isError(reply)) throw new BackendError(causeOf([command], [reply]))
-      return { receivers: Number(reply) }
+      return { receivers: Number(reply), ...exact }
     }
     const other = Object.keys(input).find((name) => name !== 'messages')
     if (other !== undefined) throw badArgument(other, 'cannot be combined with messages')
@@ -104,12 +107,24 @@ export const publish = operation({
     )
     checkIds(messages)
     const replies = await sendAll(link, commands)
-    if (replies.some(isError)) throw failureOf(commands, replies)
+    if (replies.some(isError)) throw new BackendError({ ...failureOf(commands, replies), ...exact })
     const results = replies.map((reply) => ({ receivers: Number(reply) }))
-    return { receivers: results.reduce((sum, { receivers }) => sum + receivers, 0), results }
+    return {
+      receivers: results.reduce((sum, { receivers }) => sum + receivers, 0),
+      ...exact,
+      results,
+    }
   },
-  show: ({ receivers }) => ({ text: String(receivers) }),
+  show: ({ receivers, exact }) => ({ text: exact === false ? 'published' : String(receivers) }),
 })
+
+/**
+ * Returns the field that marks a receiver count as not exact. An upstream counts each gateway and each recorder of a history as one
+ * receiver, and no follower. The integer stays, because the libraries of earlier releases need it.
+ */
+export function exactness(isExact: boolean): { exact?: false } {
+  return isExact ? {} : { exact: false }
+}
 
 /** Validates a message of a batch where the server's validator is not at hand. @throws {BackendError} */
 export function checkMessage(message: unknown, at: number): void {
@@ -190,16 +205,16 @@ function decoded(base64: string, path: string): Uint8Array {
 }
 
 /** A batch with a failed message fails as a whole, so that no caller overlooks it. */
-function failureOf(commands: readonly Command[], replies: readonly RespValue[]): BackendError {
+function failureOf(commands: readonly Command[], replies: readonly RespValue[]): ErrorFields {
   const cause = causeOf(commands, replies)
-  return new BackendError({
+  return {
     ...cause,
     message: withBatchIndex(replies.findIndex(isError), cause.message),
     receivers: replies.map((reply) => (isError(reply) ? null : Number(reply))),
     errors: replies.map((reply, at) =>
       isError(reply) ? causeOf(commands.slice(at, at + 1), [reply]) : null,
     ),
-  })
+  }
 }
 
 /** The first error, unless a repeat of the commands could publish twice. */

@@ -1,5 +1,6 @@
 import { BackendError, badArgument } from '../../../shared/operations/error.ts'
 import type { Link } from '../../../shared/operations/operation.ts'
+import { exactness } from '../../../shared/operations/publish.ts'
 import type { Schema } from '../../../shared/operations/schema.ts'
 import { operationOf, type OperationName } from '../../../shared/operations/table.ts'
 import { ShapeError } from '../../../shared/protocol/resp/shape.ts'
@@ -55,12 +56,26 @@ export async function validInput<Input>(
 function overResp(name: OperationName, input: Fields, findTarget: () => Target): Promise<Fields> {
   const operation = operationOf(name)
   const { repeat } = operation
-  const link = new Connection(findTarget, {
+  let target: Target | undefined
+  const link = new Connection(() => (target = findTarget()), {
     waitMs: operation.waitMs?.(input),
     isRepeatable: repeat === undefined || (repeat === 'with-id' && 'id' in input),
   })
-  const result = name === 'publish' ? publish(input, link) : runOperation(name, input, link)
+  const marked = async (published: Fields): Promise<Fields> => ({
+    ...published,
+    ...exactness(!(target?.hasUpstream || (await reportsUpstream(link)))),
+  })
+  const result =
+    name === 'publish' ? publish(input, link).then(marked) : runOperation(name, input, link)
   return result.finally(() => link.close())
+}
+
+/** Asks a server that may have been started without a configuration file. Other users may lack INFO, and each denial is logged. */
+async function reportsUpstream(link: Link): Promise<boolean> {
+  if (link.user !== 'default') return false
+  // The message is already published, so nothing may fail the command.
+  const reply = await link.send(['INFO', 'upstream']).catch(() => null)
+  return reply instanceof Uint8Array && reply.length > 0
 }
 
 /** First runs the operation here up to its first command, so that invalid arguments never reach the network. */

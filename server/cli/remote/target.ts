@@ -16,6 +16,8 @@ export interface Target {
   readonly user: string
   /** Empty if no password is set. */
   readonly password: Buffer
+  /** Its configuration has an upstream. */
+  readonly hasUpstream?: boolean
 }
 
 /**
@@ -45,6 +47,7 @@ export function findTarget(
     argv,
     node: { host: localHost(config.list('bind')), port },
     tls: isTls ? localTls(config) : undefined,
+    hasUpstream: config.text('upstream') !== '',
     user: user ?? 'default',
     password: Buffer.from(password, 'latin1'),
     ...(passwordFile === undefined && exportedLogin()),

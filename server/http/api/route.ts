@@ -72,6 +72,7 @@ function routeOf({ core }: ApiEntrance, name: OperationName, url: string): Clien
         const id = takesId ? defaultIdOf(core, request.headers) : undefined
         const link = new CallerLink(caller, core.scheduler, id, core.config)
         link.spill = result.spill
+        link.hasUpstream = core.config.text('upstream') !== ''
         const outcome = await runOperation(name, json, link)
         logWarning(core, name, outcome['warning'])
         return await result.encode(outcome)

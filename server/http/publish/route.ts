@@ -1,3 +1,4 @@
+import { exactness } from '../../../shared/operations/publish.ts'
 import { OTHER_USER, USER_HEADER } from '../../../shared/protocol/expected-user.ts'
 import { MAX_ID_BYTES, RETRY_WINDOW_HEADER } from '../../../shared/protocol/retry-window.ts'
 import type { PublishAnswer } from '../../broker/broker.ts'
@@ -25,6 +26,8 @@ type Answers = readonly PublishAnswer[]
 
 /** `POST <path>/<channel>`, whose body is the payload, and `POST <path>` with messages in JSON. */
 export function publishRoutes(entrance: PublishEntrance, path: string): ClientRoute[] {
+  const exact = (): ReturnType<typeof exactness> =>
+    exactness(entrance.core.config.text('upstream') === '')
   const one: ClientRoute<Message> = {
     kind: 'write',
     url: `${path}/*`,
@@ -34,7 +37,9 @@ export function publishRoutes(entrance: PublishEntrance, path: string): ClientRo
       const answers = await publish(entrance, [message], exchange)
       if (isFailure(answers)) return answers
       const [answer = 0] = answers
-      return typeof answer === 'number' ? `{"receivers":${answer}}` : failureOfLine(answer)
+      return typeof answer === 'number'
+        ? JSON.stringify(resultOf(answer, exact()))
+        : failureOfLine(answer)
     },
   }
   const list: ClientRoute<readonly Message[]> = {
@@ -51,7 +56,7 @@ export function publishRoutes(entrance: PublishEntrance, path: string): ClientRo
     serve: async (messages, exchange) => {
       const answers = await publish(entrance, messages, exchange)
       if (isFailure(answers)) return answers
-      void exchange.reply.send({ results: answers.map(resultOf) })
+      void exchange.reply.send({ results: answers.map((answer) => resultOf(answer, exact())) })
       return undefined
     },
   }
@@ -109,8 +114,8 @@ function commandsOf(id: Buffer, messages: readonly Message[]): PublishRequest[] 
   )
 }
 
-function resultOf(answer: PublishAnswer): object {
-  if (typeof answer === 'number') return { receivers: answer }
+function resultOf(answer: PublishAnswer, exact: ReturnType<typeof exactness>): object {
+  if (typeof answer === 'number') return { receivers: answer, ...exact }
   const { code, message } = failureOfLine(answer)
   return { error: { code, message } }
 }

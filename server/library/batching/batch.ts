@@ -100,8 +100,9 @@ export class Batch implements Call {
   end(result: Fields | undefined): Batch[] {
     const pending = this.#close()
     if (result) {
-      const { results } = result as ResultOf<'publish'>
-      for (const [at, each] of this.#sent.entries()) each.resolve(results?.[at] ?? result)
+      const { exact, results } = result as ResultOf<'publish'>
+      for (const [at, each] of this.#sent.entries())
+        each.resolve({ exact, ...(results?.[at] ?? result) })
     } else if (this.#needsSplit) {
       const halves = [pending.splice(0, pending.length >> 1), pending]
       return halves
@@ -127,7 +128,7 @@ export class Batch implements Call {
       const receivers = counts[at]
       const error = failure.error.errors?.[at]
       if (typeof receivers === 'number') {
-        each.resolve({ receivers })
+        each.resolve({ receivers, exact: failure.error.exact })
         this.#pending.delete(each)
       } else if (error) {
         each.failures.push({ ...failure, error })

@@ -1,6 +1,6 @@
 import { BackendError, unknownOutcome } from '../../../shared/operations/error.ts'
 import type { CallOptions, Invoke } from '../../../shared/operations/methods.ts'
-import { checkIds, checkMessage } from '../../../shared/operations/publish.ts'
+import { checkIds, checkMessage, exactness } from '../../../shared/operations/publish.ts'
 import type { ResultOf } from '../../../shared/operations/table.ts'
 import { checkCall } from '../checks.ts'
 import { monotonicMs } from '../../../shared/base/clock.ts'
@@ -31,6 +31,7 @@ async function publishParts(
   checkIds(messages)
   const counts: (number | null)[] = []
   const failures: BackendError[] = []
+  let isExact = true
   while (counts.length < messages.length) {
     const start = counts.length
     const { part, bytes } = partFrom(messages, start, size)
@@ -45,20 +46,26 @@ async function publishParts(
         rest,
       )) as ResultOf<'publish'>
       if (isWhole) return result
+      isExact &&= result.exact !== false
       counts.push(...part.map((_, at) => (result.results?.[at] ?? result).receivers))
     } catch (error) {
       if (!(error instanceof BackendError) || signal?.aborted) throw error
       if (part.length > 1 && size.shrinkAfter(error, bytes)) continue
       if (isWhole) throw error
       failures.push(error)
+      isExact &&= error.exact !== false
       counts.push(...(error.receivers ?? part.map(() => null)))
       // Any other failure would recur for each part.
       if (error.retry || !(error.receivers || error.code === 'TOOLARGE')) break
     }
   }
-  if (failures.length > 0) throw failureOf(messages, counts, failures)
+  if (failures.length > 0) throw failureOf(messages, counts, failures, isExact)
   const results = counts.map((receivers) => ({ receivers: receivers ?? 0 }))
-  return { receivers: results.reduce((sum, { receivers }) => sum + receivers, 0), results }
+  return {
+    receivers: results.reduce((sum, { receivers }) => sum + receivers, 0),
+    ...exactness(isExact),
+    results,
+  }
 }
 
 function partFrom(
@@ -80,6 +87,7 @@ function failureOf(
   messages: readonly Fields[],
   counts: readonly (number | null)[],
   failures: readonly BackendError[],
+  isExact: boolean,
 ): BackendError {
   const cause = failures.reduce((first, each) => (each.code === 'UNKNOWN' ? each : first))
   const { code, retry } = cause
@@ -88,7 +96,11 @@ function failureOf(
   const mayDuplicate =
     retry && messages.some((each, at) => receivers[at] !== null && !('id' in each))
   return new BackendError(
-    { ...(mayDuplicate ? unknownOutcome(message) : { code, message, retry }), receivers },
+    {
+      ...(mayDuplicate ? unknownOutcome(message) : { code, message, retry }),
+      receivers,
+      ...exactness(isExact),
+    },
     { cause },
   )
 }

@@ -175,14 +175,14 @@ export interface ChannelMethods<Of extends AnyChannels, Inputs = Of[typeof INPUT
     channel: ExactName<Of, Name> | NameHint<Of>,
     data: NoInfer<Inputs[KeyOf<Inputs, Name>]>,
     options?: PublishOptions,
-  ): Promise<number>
+  ): Promise<number | undefined>
   /** Validates a named event, publishes it to one channel or several, and returns the sum of their receiver counts. */
   emit<Name extends NameIn<Inputs>, Event extends keyof EventsIn<Of, Name> & string>(
     this: void,
     channels: Name | NameHint<Of> | readonly Name[],
     event: Event,
     ...args: EmitArguments<EventsIn<Of, Name>, Event, EmitOptions>
-  ): Promise<number>
+  ): Promise<number | undefined>
   /** Publishes values in order. If one is invalid, none is published. */
   publishBatch(
     this: void,
@@ -192,7 +192,7 @@ export interface ChannelMethods<Of extends AnyChannels, Inputs = Of[typeof INPUT
       >
     }[keyof Inputs & string][],
     options?: CallOptions,
-  ): Promise<number[]>
+  ): Promise<(number | undefined)[]>
   /** Makes the route that runs the callbacks for the channels that a page wants. */
   tokenRoute<Incoming = Request>(
     this: void,

@@ -46,7 +46,7 @@ test.each(['before', 'after'])(
     const calls = Promise.all([publish('news', 'once'), ban('42')])
     await expect.poll(() => (moment === 'before' ? relay.requests : relay.successes)).toBe(2)
     await victim.kill('SIGKILL')
-    expect(await calls).toMatchObject([1, { subject: '42' }])
+    expect(await calls).toMatchObject([undefined, { subject: '42' }])
 
     await publish('news', 'last')
     expect((await subscriber.takeUntil('last\r\n')).match(/once/g)).toEqual(['once'])

@@ -29,7 +29,7 @@ describe('With an upstream,', () => {
     expect(await source.take(2)).toMatchObject([{ event: 'token' }, { event: 'subscribed' }])
     expect(source.text).toMatch(/^retry: /)
     for (const payload of ['one', 'two']) {
-      expect((await http.post('/publish/a', payload)).json).toEqual({ receivers: 1 })
+      expect((await http.post('/publish/a', payload)).json).toEqual({ receivers: 1, exact: false })
       expect(await source.take(1)).toEqual([{ event: 'message', data: { channel: 'a', payload } }])
     }
   })

@@ -218,8 +218,16 @@ test('an Idempotency-Key holds across gateways', async () => {
     undefined,
     { error: expect.objectContaining({ code: 'KEYREUSED' }) as unknown },
   ]
-  expect(await post(a, 'k', '/publish/chat', '1')).toEqual([200, undefined, { receivers: 1 }])
-  expect(await post(b, 'k', '/publish/chat', '1')).toEqual([200, 'true', { receivers: 1 }])
+  expect(await post(a, 'k', '/publish/chat', '1')).toEqual([
+    200,
+    undefined,
+    { receivers: 1, exact: false },
+  ])
+  expect(await post(b, 'k', '/publish/chat', '1')).toEqual([
+    200,
+    'true',
+    { receivers: 1, exact: false },
+  ])
   expect(await post(b, 'k', '/publish/chat', '2')).toEqual(reused)
   expect(await atB('XPUBLISH', 'k', 'chat', '1')).toBe(1)
   expect(await delivered()).toEqual(['1'])
@@ -227,7 +235,7 @@ test('an Idempotency-Key holds across gateways', async () => {
   // More than ten, so that one index is the prefix of another.
   const payloads = Array.from({ length: 12 }, (_, at) => `m${at}`)
   const batch = payloads.map((payload, at) => ({ channel: at === 1 ? 'unheard' : 'chat', payload }))
-  const results = payloads.map((_, at) => ({ receivers: at === 1 ? 0 : 1 }))
+  const results = payloads.map((_, at) => ({ receivers: at === 1 ? 0 : 1, exact: false }))
   const postBatch = (gateway: TestGateway, messages: object[]) =>
     post(gateway, 'batch', '/publish', JSON.stringify(messages))
   expect(await postBatch(a, batch)).toEqual([200, undefined, { results }])

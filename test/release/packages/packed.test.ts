@@ -187,7 +187,7 @@ describe('their types', { timeout: 60_000 }, () => {
     const app = fastify()
     await app.register(respcast, { directives: { port: '0' } } satisfies EmbedOptions)
     const handle: RespcastHandle = app.respcast
-    export const receivers: Promise<number> = handle.publish('news', 'hello')
+    export const receivers: Promise<number | undefined> = handle.publish('news', 'hello')
     import { publishStream } from 'respcast/stream'
     await publishStream(app.respcast, 'answer:9', ['hello'])
     import { RespcastError } from 'respcast'
