@@ -61,7 +61,7 @@ export class BackendLogins {
     const end = (isLoggedIn: boolean): void => {
       if (!isLoggedIn) return void this.#known.delete(login)
       const nowMs = clock.monotonicMs()
-      if (isCounted) this.#failures.bucketOf(network, perSecond, nowMs).take(perSecond, nowMs, -1)
+      if (isCounted) this.#failures.refund(ip, perSecond, nowMs)
       this.#remember(network, nowMs)
       if (password.length >= UNGUESSABLE_LENGTH) this.#remember(login, nowMs)
     }

@@ -1,4 +1,9 @@
-import { cutOff, TOKEN_REVOKED, TOO_MANY_CONNECTIONS } from '../../shared/protocol/texts.ts'
+import {
+  cutOff,
+  TOKEN_REVOKED,
+  TOO_MANY_CONNECTIONS,
+  TOO_MANY_GUESTS,
+} from '../../shared/protocol/texts.ts'
 import { messageOf, purposeOf, type Purpose } from '../token/revoke/revocation.ts'
 import type { Identity } from '../acl/authorize.ts'
 import type { CommandCatalog } from '../acl/catalog.ts'
@@ -24,6 +29,7 @@ import { comesByHttp, type Client } from '../client/client.ts'
 import type { ClientTable } from '../client/clients.ts'
 import { CLOSES, closeWith, type CodedCause } from '../client/close.ts'
 import { describeClient } from '../client/describe.ts'
+import { isPerAddress } from '../client/guests.ts'
 import type { PublicLimits } from '../client/public-limits.ts'
 import { LoginFailures, type LoginFailure } from './login-failures.ts'
 import { RecentUsers } from './recent-users.ts'
@@ -87,6 +93,13 @@ const REFUSALS = {
     reply: TOO_MANY_CONNECTIONS,
     cause: CLOSES.tooManyConnections,
     reason: 'too-many-connections',
+  },
+  /** The default of `ws-max-connections-per-ip`. */
+  tooManyGuests: {
+    reply: TOO_MANY_GUESTS,
+    cause: CLOSES.tooManyGuests,
+    reason: undefined,
+    retryMs: 5_000,
   },
   /** No failure of the peer: nothing is counted against it. */
   keysUnavailable: {
@@ -167,6 +180,7 @@ interface LoginHost {
     tokensAccepted: number
     tokensRefused: number
     countLoginFailure(reason: LoginFailure): void
+    countRejection(reason: 'address'): void
   }
   readonly peerLog: PeerLog
   readonly publicLimits: PublicLimits
@@ -468,6 +482,10 @@ export class Login {
     if (refusal) return this.#refuse(client, refusal, object)
     // Logins that waited together were all verified before any of them counted.
     if (this.#isCrowded(client, grant)) return this.#refuse(client, REFUSALS.crowded, object)
+    if (grant.isGuest && this.#hasTooManyGuests(client)) {
+      this.#parts.counters.countRejection('address')
+      return this.#refuse(client, REFUSALS.tooManyGuests, object)
+    }
     this.tickets.noteLogout(client)
     const pushes = this.#parts.tokens.begin(client, grant)
     if (!client.closed) {
@@ -526,6 +544,18 @@ export class Login {
     for (const other of clients.ofUser(userName)) if (counts(other)) count++
     const { address } = client.origin
     return count >= most && publicLimits.exceeded('ws-max-connections-per-user', { address })
+  }
+
+  /** Only the login shows who is a guest. `Admission` applies a value that counts all clients. */
+  #hasTooManyGuests(client: Client): boolean {
+    const { clients, publicLimits } = this.#parts
+    const name = 'ws-max-connections-per-ip'
+    const most = publicLimits.sparesUsers(name) ? publicLimits.threshold(name) : 0
+    if (most === 0 || client.isGuest || !isPerAddress(client)) return false
+    const { address } = client.origin
+    return (
+      clients.guests.connectionsBeside(client) >= most && publicLimits.exceeded(name, { address })
+    )
   }
 
   /** Refuses a token, and closes a WebSocket that is nobody. */

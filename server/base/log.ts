@@ -195,7 +195,7 @@ export const PEER_LINES = {
   },
   sharedAddress: {
     level: 'warn',
-    text: 'many connections come from one address. If it is your proxy, its X-Forwarded-For is missing or not trusted, and users will get 429 at ws-max-connections-per-ip',
+    text: 'many connections come from one address. If it is your proxy, its X-Forwarded-For is missing or not trusted, and clients will be rejected at ws-max-connections-per-ip',
     directives: ['ws-max-connections-per-ip'],
   },
   proxyHeader: {

@@ -7,6 +7,7 @@ import {
 import {
   REVOCATION_TEXTS,
   TOO_MANY_CONNECTIONS,
+  TOO_MANY_GUESTS,
   TOO_MANY_UNAUTHENTICATED,
 } from '../../shared/protocol/texts.ts'
 import type { OutputEnd } from '../delivery/output.ts'
@@ -95,6 +96,8 @@ export const CLOSES = {
   tooFast: coded('rate-limited', 'flush', ''),
   /** `ws-max-connections-per-user`. */
   tooManyConnections: coded('rate-limited', 'flush', TOO_MANY_CONNECTIONS),
+  /** The default of `ws-max-connections-per-ip`. */
+  tooManyGuests: coded('rate-limited', 'flush', TOO_MANY_GUESTS, 5_000),
 
   /** `ws-max-unauthenticated`, `tcp-max-unauthenticated`, `maxclients`: it gives way to a newcomer. */
   crowdedOut: coded('rate-limited', 'drop', TOO_MANY_UNAUTHENTICATED),

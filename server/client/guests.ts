@@ -18,6 +18,14 @@ export class Guests {
     return oldest
   }
 
+  /** Counts the guests' WebSockets and event streams at a client's address. */
+  connectionsBeside(client: Client): number {
+    let count = 0
+    for (const guest of this.#byNetwork.get(networkOfClient(client)) ?? [])
+      if (isPerAddress(guest)) count++
+    return count
+  }
+
   add(client: Client): void {
     this.#change(client, addTo)
   }
@@ -43,7 +51,7 @@ export class Guests {
   }
 
   #change(client: Client, change: typeof addTo<string, Client>): void {
-    const network = networkOf(splitAddress(client.origin.address).ip)
+    const network = networkOfClient(client)
     const before = this.#byNetwork.get(network)?.size ?? 0
     change(this.#byNetwork, network, client)
     const count = this.#byNetwork.get(network)?.size ?? 0
@@ -54,4 +62,13 @@ export class Guests {
     if (count > this.#highestCount || !this.#byCount.has(this.#highestCount))
       this.#highestCount = count
   }
+}
+
+/** Reports whether `ws-max-connections-per-ip` can count a client. Requests have rates instead, and a Unix socket has no address. */
+export function isPerAddress({ isWeb, origin }: Client): boolean {
+  return isWeb && origin.transport !== 'http' && splitAddress(origin.address).ip !== ''
+}
+
+function networkOfClient({ origin }: Client): string {
+  return networkOf(splitAddress(origin.address).ip)
 }

@@ -11,6 +11,11 @@ const MAX_PEERS = 10_000
 export class PeerRates {
   /** The one that came longest ago first. */
   readonly #buckets = new Map<string, RateLimiter>()
+  readonly #burstSeconds: number | undefined
+
+  constructor(burstSeconds?: number) {
+    this.#burstSeconds = burstSeconds
+  }
 
   /** Peers that are remembered. */
   get size(): number {
@@ -35,7 +40,7 @@ export class PeerRates {
 
   /** The bucket of a peer, which becomes the most recent one. */
   bucketOf(peer: string, perSecond: number, nowMs: number): RateLimiter {
-    const bucket = this.#buckets.get(peer) ?? new RateLimiter(perSecond, nowMs)
+    const bucket = this.#buckets.get(peer) ?? new RateLimiter(perSecond, nowMs, this.#burstSeconds)
     this.#buckets.delete(peer)
     this.#buckets.set(peer, bucket)
     this.#forgetOldest()
@@ -55,5 +60,10 @@ export class PeerRates {
 export class AddressRates extends PeerRates {
   override admits(ip: string, perSecond: number, nowMs: number, count = 1): boolean {
     return super.admits(perSecond === 0 ? ip : networkOf(ip), perSecond, nowMs, count)
+  }
+
+  /** Undoes the count of one admitted event. */
+  refund(ip: string, perSecond: number, nowMs: number): void {
+    if (perSecond > 0) this.bucketOf(networkOf(ip), perSecond, nowMs).take(perSecond, nowMs, -1)
   }
 }

@@ -60,6 +60,14 @@ export class PublicLimits {
       : thresholdOf(this.#host.config, name)
   }
 
+  /**
+   * Reports whether a limit for each address leaves signed-in users out, as its default does. Any number of them may share a proxy or
+   * a NAT, and each has limits of its own. A value that the operator has set counts all clients.
+   */
+  sparesUsers(name: LimitName): boolean {
+    return this.#host.config.source(name).kind === 'default'
+  }
+
   isEnforced(name: LimitName): boolean {
     return this.#host.config.value(name) !== 0
   }

@@ -7,14 +7,16 @@ import type { PublicLimits } from './public-limits.ts'
 /** Capacity of a bucket, in seconds of the rate. */
 const BURST_SECONDS = 2
 
-/** A token bucket: so many events a second, with a burst of twice as many. The rate may change from call to call. */
+/** A token bucket: so many events a second, with a burst of twice as many by default. The rate may change from call to call. */
 export class RateLimiter {
   #tokens: number
   #atMs: number
+  readonly #burstSeconds: number
 
   /** @param nowMs Monotonic milliseconds. */
-  constructor(perSecond: number, nowMs: number) {
-    this.#tokens = perSecond * BURST_SECONDS
+  constructor(perSecond: number, nowMs: number, burstSeconds = BURST_SECONDS) {
+    this.#burstSeconds = burstSeconds
+    this.#tokens = perSecond * burstSeconds
     this.#atMs = nowMs
   }
 
@@ -28,7 +30,7 @@ export class RateLimiter {
   take(perSecond: number, nowMs: number, count = 1): number {
     if (perSecond === 0) return 0
     const earned = ((nowMs - this.#atMs) / 1000) * perSecond
-    this.#tokens = Math.min(perSecond * BURST_SECONDS, this.#tokens + earned) - count
+    this.#tokens = Math.min(perSecond * this.#burstSeconds, this.#tokens + earned) - count
     this.#atMs = nowMs
     return this.#tokens >= 0 ? 0 : (-this.#tokens / perSecond) * 1000
   }

@@ -1,7 +1,11 @@
 import type { FastifyReply } from 'fastify'
 import { REASON_HEADER, rejectionReasonOf } from '../../shared/protocol/rejection-reason.ts'
 import { isTemporaryError } from '../../shared/protocol/temporary-error.ts'
-import { INTERNAL_ERROR, TOO_MANY_CONNECTIONS } from '../../shared/protocol/texts.ts'
+import {
+  INTERNAL_ERROR,
+  TOO_MANY_CONNECTIONS,
+  TOO_MANY_GUESTS,
+} from '../../shared/protocol/texts.ts'
 import { fromByteString, toByteString } from '../base/byte-string.ts'
 import type { HttpHost } from './http-host.ts'
 import type { ErrorLine } from '../resp/reply-writer.ts'
@@ -43,7 +47,7 @@ const RETRY_AFTER = { 'retry-after': '1' }
 /** A browser that is asked for Basic would ask its user, and send the password with the requests of any page from then on. */
 const CHALLENGE = { 'www-authenticate': 'Bearer' }
 
-type Status = Pick<Failure, 'status' | 'headers'>
+type Status = Pick<Failure, 'status' | 'headers'> & Partial<Pick<Failure, 'code'>>
 
 /** HTTP statuses by the code of a reply. */
 const BY_CODE: ReadonlyMap<string, Status> = new Map([
@@ -63,6 +67,7 @@ const BY_CODE: ReadonlyMap<string, Status> = new Map([
 /** HTTP statuses of replies whose code is only `ERR`. */
 const BY_ERROR: ReadonlyMap<string, Status> = new Map([
   [TOO_MANY_CONNECTIONS, { status: 429, headers: RETRY_AFTER }],
+  [TOO_MANY_GUESTS, { status: 429, code: 'TOOFAST', headers: RETRY_AFTER }],
   [INTERNAL_ERROR, { status: 500 }],
 ])
 

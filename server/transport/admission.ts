@@ -3,7 +3,7 @@ import { claimsOf } from '../../shared/token/decode.ts'
 import { isGuestToken } from '../../shared/token/status.ts'
 import type { UserTable } from '../acl/users.ts'
 import { BackendLogins } from '../auth/backend-logins.ts'
-import { isLoopback, networkOf } from '../base/addresses.ts'
+import { isLoopback, networkOf, splitAddress } from '../base/addresses.ts'
 import {
   comesByHttp,
   type Client,
@@ -19,7 +19,7 @@ import { ADMIN_PLACES } from '../config/open-files.ts'
 import type { Config } from '../config/store.ts'
 import type { PeerLog } from '../base/log.ts'
 import type { Scheduler } from '../base/scheduler.ts'
-import { AddressRates } from '../client/peer-rates.ts'
+import { AddressRates, PeerRates } from '../client/peer-rates.ts'
 import type { PublicLimits } from '../client/public-limits.ts'
 import { UpgradeBatches } from './upgrade-batches.ts'
 
@@ -70,6 +70,9 @@ const ADMIN_UNAUTHENTICATED = ADMIN_PLACES / 2
 /** Connections of one listener that may exceed its limit until their login shows whether they take a guest's slot. */
 const MAX_CONTENDERS = 32
 
+/** The burst of the default `http-connection-rate-per-ip`. The users behind a proxy may all connect before the first has logged in. */
+const SHARED_BURST_SECONDS = 20
+
 /**
  * Limits on connections that hold for all listeners together or for each address, and protected mode.
  *
@@ -85,6 +88,9 @@ export class Admission {
   readonly #server: AdmissionServer
   readonly #byPlace = new Map<string, Place>()
   readonly #rates = { http: new AddressRates(), tcp: new AddressRates() }
+  /** Takes the place of the HTTP rate while that spares signed-in users. */
+  readonly #sharedRates = new AddressRates(SHARED_BURST_SECONDS)
+  readonly #userRates = new PeerRates()
   readonly #upgrades: UpgradeBatches
   /** Undefined once all listeners are open. */
   #early: EarlyArrival[] | undefined = []
@@ -97,7 +103,10 @@ export class Admission {
     this.backends = new BackendLogins(server)
     this.#upgrades = new UpgradeBatches(server.scheduler, server.clock, 'upgrades')
     server.clients.onClosed((client) => this.#left(client))
-    server.clients.onLoggedIn = (client) => this.#evictGuestFor(client)
+    server.clients.onLoggedIn = (client) => {
+      this.#chargeUser(client)
+      this.#evictGuestFor(client)
+    }
   }
 
   /** Reports whether the server is shutting down and admits no connection. */
@@ -166,7 +175,9 @@ export class Admission {
     if (ip === '') return false
     const name = `${kind}-connection-rate-per-ip` as const
     const perSecond = publicLimits.threshold(name)
-    if (this.#rates[kind].admits(ip, perSecond, clock.monotonicMs())) return false
+    const isShared = kind === 'http' && publicLimits.sparesUsers(name)
+    const rates = isShared ? this.#sharedRates : this.#rates[kind]
+    if (rates.admits(ip, perSecond, clock.monotonicMs())) return false
     if (!publicLimits.exceeded(name)) return false
     this.countTooFast(kind, ip)
     return true
@@ -224,7 +235,8 @@ export class Admission {
       return 'maxclients'
     const isWeb = comesByHttp(transport)
     const name = isWeb ? 'ws-max-connections-per-ip' : 'tcp-max-connections-per-ip'
-    const most = publicLimits.threshold(name)
+    // `Login` applies the default, which counts only guests.
+    const most = isWeb && publicLimits.sparesUsers(name) ? 0 : publicLimits.threshold(name)
     if (
       most > 0 &&
       ip !== '' &&
@@ -275,6 +287,16 @@ export class Admission {
     return unauthenticated.of(listener).size < most
   }
 
+  /** Moves a signed-in user's connection from the rate of its address to that of the user, while the user is within it. */
+  #chargeUser({ identity, isGuest, isWeb, origin }: Client): void {
+    const { clock, publicLimits } = this.#server
+    const name = 'http-connection-rate-per-ip'
+    if (!isWeb || isGuest || !publicLimits.sparesUsers(name)) return
+    const [perSecond, nowMs] = [publicLimits.threshold(name), clock.monotonicMs()]
+    if (this.#userRates.admits(identity.user.name, perSecond, nowMs))
+      this.#sharedRates.refund(splitAddress(origin.address).ip, perSecond, nowMs)
+  }
+
   /** Closes one guest if a login exceeds the limit. A new guest displaces no other. */
   #evictGuestFor(client: Client): void {
     const { clients, peerLog } = this.#server
@@ -299,7 +321,7 @@ export class Admission {
     const { clients, config, users } = this.#server
     const { unauthenticated } = clients
     if (listener === 'public') {
-      this.#keepBelow(config.integer('ws-max-unauthenticated-per-ip'), unauthenticated.from(ip))
+      this.#makeRoomAt(ip)
       this.#keepBelow(config.integer('ws-max-unauthenticated'), unauthenticated.of('public'))
     } else if (listener === 'admin') {
       this.#keepBelow(ADMIN_UNAUTHENTICATED, unauthenticated.of('admin'))
@@ -309,6 +331,17 @@ export class Admission {
     if (!this.#isFull(listener, isBackend) || clients.hurryOldest()) return
     const oldest = this.#oldestWithoutLogin(listener)
     if (oldest && !this.#mayContend(listener)) this.#evict(oldest)
+  }
+
+  /** By default, an address may exceed its share of unauthenticated clients while the listener has room: they may be users who log in together. */
+  #makeRoomAt(ip: string): void {
+    const { clients, config, publicLimits } = this.#server
+    const name = 'ws-max-unauthenticated-per-ip'
+    const most = config.integer(name)
+    const own = clients.unauthenticated.from(ip)
+    if (!publicLimits.sparesUsers(name)) this.#keepBelow(most, own)
+    else if (clients.unauthenticated.of('public').size >= config.integer('ws-max-unauthenticated'))
+      this.#keepBelow(Math.max(most, own.size), own)
   }
 
   /** @param most 0 is no limit. */

@@ -57,6 +57,9 @@ export function withoutBatchIndex(message: string): string {
 /** The reply and the close text of `ws-max-connections-per-user`. */
 export const TOO_MANY_CONNECTIONS = 'ERR too many connections of this user'
 
+/** The same for a guest beyond `ws-max-connections-per-ip`. */
+export const TOO_MANY_GUESTS = 'ERR too many guests from this address'
+
 /** The reply to an address that opens RESP connections too fast. */
 export const TOO_MANY_NEW_CONNECTIONS = 'ERR too many new connections from this address'
 

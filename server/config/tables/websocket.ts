@@ -57,7 +57,7 @@ export const HTTP = {
   'http-connection-rate-per-ip': integer(
     0,
     [0, INT_MAX],
-    'New HTTP connections per IP address (IPv6: per /64), with bursts of twice the rate. For the backend API, only failed logins count. 0 is unlimited.',
+    'New HTTP connections per IP address (IPv6: per /64). The default leaves out signed-in users, and allows a burst of 1,000. A value that you set counts all clients, with bursts of twice the rate. For the backend API, only failed logins count. 0 is unlimited.',
     { beyondLoopback: '50', unit: 'per second' },
   ),
   'admin-insecure': boolean(
@@ -145,7 +145,7 @@ export const HTTP_MESSAGES = {
   'http-publish-rate-per-ip': integer(
     0,
     [0, INT_MAX],
-    'HTTP publishes, including failed attempts, per IP address (IPv6: per /64). 0 is unlimited.',
+    'HTTP publishes, including failed attempts, per IP address (IPv6: per /64). The default leaves out signed-in users, and a value that you set counts all clients. 0 is unlimited.',
     { beyondLoopback: '200', unit: 'per second' },
   ),
   'http-publish-rate-per-user': integer(
@@ -239,7 +239,7 @@ export const WEBSOCKET = {
   'ws-max-connections-per-ip': integer(
     0,
     [0, INT_MAX],
-    'Maximum WebSockets per IP address (IPv6: per /64). 0 is unlimited.',
+    'Maximum WebSockets and event streams per IP address (IPv6: per /64). The default counts only guests, and a value that you set counts all clients. 0 is unlimited.',
     { beyondLoopback: '256' },
   ),
   'ws-max-unauthenticated': integer(
@@ -250,7 +250,7 @@ export const WEBSOCKET = {
   'ws-max-unauthenticated-per-ip': integer(
     250,
     [0, INT_MAX],
-    'Like `ws-max-unauthenticated`, per IP address (IPv6: per /64). 0 is unlimited.',
+    'Like `ws-max-unauthenticated`, per IP address (IPv6: per /64). The default applies only once that limit is reached. 0 is unlimited.',
   ),
   'ws-max-connections-per-user': integer(
     0,

@@ -190,12 +190,11 @@ export class ClientRoutes {
   ): ReturnType<ClientRoute['serve']> | Failure {
     const { caller, reply, request } = exchange
     const { name: user } = caller.client.identity.user
-    const tooFast = this.#rates[route.kind]?.countUser(
-      user,
-      route.cost?.(input) ?? 1,
-      caller.client.origin.address,
-    )
+    const rates = this.#rates[route.kind]
+    const cost = route.cost?.(input) ?? 1
+    const tooFast = rates?.countUser(user, cost, caller.client.origin.address)
     if (tooFast) return tooFast
+    if (cost > 0) rates?.refundAddress(caller.client)
     const serve = (): ReturnType<ClientRoute['serve']> =>
       withoutTimeout(reply.raw, route.serve(input, exchange))
     if (route.kind !== 'read') return serve()

@@ -1,3 +1,5 @@
+import { splitAddress } from '../../base/addresses.ts'
+import type { Client } from '../../client/client.ts'
 import { AddressRates, PeerRates } from '../../client/peer-rates.ts'
 import type { LimitName, PublicLimits } from '../../client/public-limits.ts'
 import type { Failure } from '../failure.ts'
@@ -26,6 +28,14 @@ export class RequestRates {
   /** Counts messages or requests of a user. @returns The failure if they are too many. */
   countUser(user: string, count: number, address: string): Failure | undefined {
     return this.#count(this.#byUser, user, 'http-publish-rate-per-user', count, address)
+  }
+
+  /** Takes a request that has counted against a signed-in user off the count of its address. */
+  refundAddress({ isGuest, origin }: Client): void {
+    const name = 'http-publish-rate-per-ip'
+    if (isGuest || !this.#limits.sparesUsers(name)) return
+    const { ip } = splitAddress(origin.address)
+    this.#byAddress.refund(ip, this.#limits.threshold(name), this.#clock.monotonicMs())
   }
 
   #count(

@@ -3,6 +3,7 @@ import type { Client, Place } from '../../client/client.ts'
 import { trustedHops } from '../../config/listeners.ts'
 import { isOwnListener, type Entrance, type EntranceRequest } from '../access/entrance.ts'
 import { peerAddress } from '../headers.ts'
+import type { HttpHost } from '../http-host.ts'
 import { proxyTrustOf } from './trust.ts'
 
 /** The shares of `ws-max-connections-per-ip` at which a likely proxy, and any other peer, is reported. */
@@ -20,14 +21,18 @@ const reported = new WeakSet<Place>()
  * a single request without `X-Forwarded-For` may be a health check or a backend.
  */
 export function warnOfSharedAddress(
-  { place }: Client,
+  client: Client,
   request: EntranceRequest,
-  entrance: Entrance,
+  entrance: Entrance<Pick<HttpHost, 'clients' | 'publicLimits'>>,
 ): void {
-  const { config, peerLog } = entrance.core
+  const { place } = client
+  const { clients, config, peerLog, publicLimits } = entrance.core
   const limit = config.integer('ws-max-connections-per-ip')
   if (!place || limit === 0 || entrance.listener !== 'public' || reported.has(place)) return
-  if (place.clients < Math.max(MIN_CONNECTIONS, limit * EARLY_SHARE)) return
+  const connections = publicLimits.sparesUsers('ws-max-connections-per-ip')
+    ? clients.guests.connectionsBeside(client)
+    : place.clients
+  if (connections < Math.max(MIN_CONNECTIONS, limit * EARLY_SHARE)) return
   const address = peerAddress(request)
   const isInternal = isPrivate(address)
   const hop = Math.max(0, request.ips?.findLastIndex((each) => plainAddress(each)) ?? 0)
@@ -37,7 +42,7 @@ export function warnOfSharedAddress(
   const trust = request.ips !== undefined && proxyTrustOf(config)
   const isTrusted = trust && trust(address, hop)
   const isLikelyProxy = hop === 0 && (isTrusted || (isInternal && !isLocalPage(request)))
-  if (!isLikelyProxy && place.clients < limit * LATE_SHARE) return
+  if (!isLikelyProxy && connections < limit * LATE_SHARE) return
   reported.add(place)
 
   const forwarded = String(request.headers['x-forwarded-for'] ?? '').split(',')
@@ -55,7 +60,7 @@ export function warnOfSharedAddress(
     (sendsAddress || !isTrusted) && `add ${address} to trusted-proxies${ofPlugin}`,
   ]
   const fix = steps.filter(Boolean).join(', and ')
-  peerLog.write('sharedAddress', () => ({ address, connections: place.clients, limit, fix }))
+  peerLog.write('sharedAddress', () => ({ address, connections, limit, fix }))
 }
 
 /** `Origin` comes first, because nginx by default replaces `Host` with the address that it forwards to. */

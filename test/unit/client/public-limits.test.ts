@@ -1,9 +1,10 @@
 import { describe, expect, test } from 'vitest'
+import { CLOSES } from '../../../server/client/close.ts'
 import { DIRECTIVES } from '../../../server/config/directives.ts'
 import { RequestRates } from '../../../server/http/client-routes/rates.ts'
 import { recordedLog } from '../../support/core/recorded-log.ts'
 import { TestCore } from '../../support/core/test-core.ts'
-import { tokenFor } from '../../support/token/tokens.ts'
+import { guestTokenFor, tokenFor } from '../../support/token/tokens.ts'
 
 const IP = '127.0.0.1'
 const times = (length, make) => Array.from({ length }, (_, at) => make(at))
@@ -39,10 +40,14 @@ const TRAFFIC = {
     core.connect().send('PUBLISH', 'kept', 'x'.repeat(1_000_000))
     return sends(19, 'XRANGE', 'kept', '-', '+')(core)
   },
-  'ws-max-connections-per-ip': (core) => {
-    times(256, () => core.admission.joined(pageOf(core).client, IP))
-    return times(2, () => core.admission.admit({ transport: 'websocket', ip: IP })).some(Boolean)
-  },
+  'ws-max-connections-per-ip': (core) =>
+    times(258, (at) => {
+      if (core.admission.admit({ transport: 'websocket', ip: IP })) return true
+      const token = guestTokenFor({ channels: ['a'] }, at)
+      const { client } = core.connect({ transport: 'websocket', address: `${IP}:5`, token })
+      core.admission.joined(client, IP)
+      return client.closed
+    }).some(Boolean),
   'ws-max-connections-per-user': async (core) => {
     const token = tokenFor({ channels: ['a'] })
     const pages = times(34, () => core.connect({ transport: 'websocket', token }))
@@ -50,7 +55,7 @@ const TRAFFIC = {
     return pages.some(({ client }) => client.closed)
   },
   'http-connection-rate-per-ip': (core) =>
-    times(110, () => core.admission.isTooFast('http', IP)).some(Boolean),
+    times(1010, () => core.admission.isTooFast('http', IP)).some(Boolean),
   'http-publish-rate-per-ip': (core) => {
     const rates = new RequestRates(core, '')
     return times(410, () => rates.countAddress(IP)).some(Boolean)
@@ -127,4 +132,38 @@ test.each([
   publisherOf(core).send('PUBLISH', 'kept', 'x'.repeat(72_000))
   expect(pageOf(core).send('XSUBSCRIBE', 'STREAMS', 'kept', '0')).not.toContain('xxx')
   expect(warnings()).toEqual([expect.stringContaining(name)])
+})
+
+describe('at one address, the public defaults', () => {
+  const PUBLIC = { 'trusted-proxies': '192.0.2.1' }
+  const ALL = { channels: ['*'] }
+
+  /** Connects as a listener does. @returns Undefined if the connection is rejected. */
+  function arrive(core, token, ip = IP) {
+    if (core.admission.isTooFast('http', ip)) return undefined
+    if (core.admission.admit({ transport: 'websocket', ip })) return undefined
+    return core.connect({ transport: 'websocket', address: `${ip}:5`, token }).client
+  }
+
+  test.each([
+    ['signed-in users', (at) => tokenFor(ALL, { sub: `${at % 300}` }), true],
+    ['one signed-in user', () => tokenFor(ALL), false],
+    ['guests', (at) => guestTokenFor(ALL, at), false],
+    ['clients without a login', () => undefined, false],
+  ])('limit the reconnects of all but a crowd of users: %s', (_, tokenAt, admitsAll) => {
+    const { core } = start(PUBLIC)
+    const admitted = times(1_500, (at) => {
+      const client = arrive(core, tokenAt(at))
+      client?.close(CLOSES.peerClosed)
+      return client
+    })
+    expect(admitted.every(Boolean)).toBe(admitsAll)
+  })
+
+  test('bound the clients that never log in, which evict only each other', () => {
+    const { core } = start({ ...PUBLIC, 'http-connection-rate-per-ip': '0' })
+    const other = arrive(core, undefined, '192.0.2.7')
+    times(1_200, () => arrive(core, undefined))
+    expect([core.clients.size, other.closed]).toEqual([1_000, false])
+  })
 })

@@ -6,6 +6,7 @@ import { describe, expect, test } from 'vitest'
 import { respcast } from '../../../../server/embed.ts'
 import { workingFolder } from '../../../support/application/attached.ts'
 import { folderWith } from '../../../support/folder.ts'
+import { freePort } from '../../../support/network/free-port.ts'
 import { opener } from '../../../support/wire/opened.ts'
 
 const open = opener()
@@ -110,6 +111,18 @@ test.each([
     const response = await fetch(host.server.url + path, { headers })
     open.onEnd(() => response.body?.cancel())
     expect(response.status).toBe(200)
+  }
+  expect(await warningsAfter(host, 0)).toHaveLength(count)
+})
+
+test.each([
+  ['guests', { claims: { respcast_status: { guest: 'secret' } } }, 1],
+  ['signed-in users', {}, 0],
+])('under the default limit, only guests cause a warning: %s', async (_, more, count) => {
+  const host = await separate({ ...LISTED, 'http-port': `${await freePort()}` })
+  for (let i = 0; i < 20; i++) {
+    const token = await host.server.mint(`${i}`, { channels: ['a'] }, more)
+    await (await open.webSocket(host.server, { token })).takeAccepted(`jwt:${i}`)
   }
   expect(await warningsAfter(host, 0)).toHaveLength(count)
 })
