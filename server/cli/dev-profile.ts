@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path'
 import { isCovered } from '../config/warnings/glob-coverage.ts'
 import { MAX_HISTORY_RULES } from '../config/history-rules.ts'
 import type { Settings } from '../config/settings.ts'
-import { MAX_NAMESPACE_LENGTH } from '../config/tables/control.ts'
+import { DEV_NAMESPACE_PREFIX, MAX_NAMESPACE_LENGTH } from '../config/tables/control.ts'
 import { MAX_PRESENCE_RULES } from '../config/tables/presence.ts'
 import type { Lines } from '../config/values.ts'
 import { RespcastError } from '../base/errors.ts'
@@ -81,9 +81,9 @@ export function prepareDevProfile(
  * theirs. Development gateways share users among themselves, except `admin`, whose password is new at every start.
  */
 export function devIsolation(settings: Settings): string[] {
-  const namespace = `dev.${settings.text('upstream-namespace')}`.slice(0, MAX_NAMESPACE_LENGTH)
+  const namespace = DEV_NAMESPACE_PREFIX + settings.text('upstream-namespace')
   return [
-    ...directive('upstream-namespace', namespace),
+    ...directive('upstream-namespace', namespace.slice(0, MAX_NAMESPACE_LENGTH)),
     ...directive('upstream-local-users', 'admin', ...settings.list('upstream-local-users')),
   ]
 }

@@ -7,6 +7,7 @@ import { namespaceOf } from '../upstream/settings.ts'
 import { aloneControl } from './alone-control.ts'
 import type { Control } from './control.ts'
 import type { Journal } from './journal.ts'
+import { Neighbors } from './membership/neighbors.ts'
 import { controlNames } from './names.ts'
 import type { LocalSubscriptions } from './questions.ts'
 import { RedisStore } from './redis-store.ts'
@@ -43,6 +44,7 @@ export function createControl(parts: {
     signature,
     user: settings.text('upstream-user') || 'default',
     mayCreate: () => control.mayCreateNamespace,
+    neighbors: new Neighbors({ clock, settings, line, state: parts.journal.local }),
   })
   const names = controlNames(namespace)
   const control: SharedControl = new SharedControl({

@@ -25,10 +25,11 @@ import {
   type Rejection,
 } from './codec.ts'
 import { controlNames } from './names.ts'
+import type { Neighbors } from './membership/neighbors.ts'
 import type { NodeRecord } from './membership/node.ts'
 import type { Register } from './register.ts'
 import type { Script } from '../upstream/script.ts'
-import { COMMIT, FORMAT, HEARTBEAT, LEAVE } from './scripts.ts'
+import { COMMIT, CREATE, FORMAT, HEARTBEAT, LEAVE } from './scripts.ts'
 import { NO_SIGNATURE, type Signature } from './signature.ts'
 import type {
   CommitAnswer,
@@ -74,6 +75,8 @@ export interface RedisStoreOptions {
   readonly user: string
   /** Reports whether a namespace that does not exist may be created. By default it may. */
   readonly mayCreate?: () => boolean
+  /** Without it, a namespace is created beside any other. */
+  readonly neighbors?: Neighbors
 }
 
 /** The keys of a namespace at a Redis or Valkey. */
@@ -190,6 +193,7 @@ export class RedisStore implements ControlStore {
       reply as readonly RespValue[]
     switch (textOf(state)) {
       case 'beat':
+        this.#options.neighbors?.joined()
         return {
           number: Number(textOf(second)),
           timeMs: Number(textOf(timeMs)),
@@ -217,7 +221,7 @@ export class RedisStore implements ControlStore {
     const tombstone = encodeTombstone(namespace, signature, id)
     // The message ends waits that are in flight, even if the upstream rejects writes. The stored copy is for gateways that miss it.
     await Promise.all([
-      this.#run(LEAVE, [id, tombstone]),
+      this.#call(LEAVE, false, [id, tombstone]),
       this.#ask(line.publishCommand, controlNames(namespace).questions, tombstone),
     ])
   }
@@ -415,10 +419,48 @@ export class RedisStore implements ControlStore {
     }
   }
 
-  /** Runs a script, whose arguments are byte strings. */
+  /** Runs a script, whose arguments are byte strings. The namespace is created if that is allowed. */
   #run(script: Script, args: readonly string[]): Promise<RespValue | undefined> {
-    const { line, mayCreate } = this.#options
-    const epoch = mayCreate?.() === false ? '' : randomBytes(8).toString('hex')
+    const { neighbors } = this.#options
+    const mayCreate = this.#options.mayCreate?.() !== false
+    return mayCreate && neighbors?.mustCheck
+      ? this.#runChecked(script, args, neighbors)
+      : this.#call(script, mayCreate, args)
+  }
+
+  async #runChecked(
+    script: Script,
+    args: readonly string[],
+    neighbors: Neighbors,
+  ): Promise<RespValue | undefined> {
+    const reply = await this.#call(script, false, args)
+    if (textOf(itemsOf(reply)[0]) !== 'missing' || neighbors.problem !== undefined) return reply
+    const { namespaces, isSettled } = await neighbors.find()
+    const others = namespaces.flatMap((name) => [name, databaseOf(name), controlNames(name).state])
+    const own = databaseOf(this.#options.namespace)
+    const outcome = await this.#call(CREATE, isSettled, [own, ...others])
+    const [state, neighbor = ''] = textsOf(outcome)
+    switch (state) {
+      case 'exists':
+        return this.#call(script, false, args)
+      case 'beside':
+        neighbors.reject(neighbor)
+        return reply
+      case 'missing':
+        // Undecided: the caller tries again, as after a lost reply.
+        return undefined
+      default:
+        return outcome
+    }
+  }
+
+  #call(
+    script: Script,
+    mayCreate: boolean,
+    args: readonly string[],
+  ): Promise<RespValue | undefined> {
+    const { line } = this.#options
+    const epoch = mayCreate ? randomBytes(8).toString('hex') : ''
     return replyOf((reply) => line.script(reply, script, this.#keys, [FORMAT, epoch, ...args]))
   }
 
@@ -456,6 +498,8 @@ export class RedisStore implements ControlStore {
   }
 
   #missingProblem(): string {
+    const besideAnother = this.#options.neighbors?.problem
+    if (besideAnother !== undefined) return besideAnother
     return (
       `upstream-create-namespace: the namespace '${this.#options.namespace}' does not exist at the upstream, and this gateway has no stored ` +
       "state to restore it from. Start a gateway that has stored state, or set 'upstream-create-namespace yes' to start without earlier revocations"
@@ -478,6 +522,11 @@ function explainRejection(message: string): string {
   if (isUnavailable(message)) return `${problem}. For Pub/Sub only, set 'upstream-control no'`
   if (!WRITES_BLOCKED.has(errorPrefix(message))) return problem
   return `${problem}. Delivery stops when the lease expires, unless 'upstream-control-loss open' is set`
+}
+
+/** See `namespaceOf`. */
+function databaseOf(namespace: string): string {
+  return namespace.split('/')[1] ?? '0'
 }
 
 function isBusy(reply: RespValue | undefined): boolean {

@@ -259,6 +259,28 @@ return {'beat', text(number), text(now), facts[1] or '', facts[2] or '', seen, t
 `)
 
 /**
+ * Creates the namespace, unless one of some others exists. That is one step, so of two deployments that start together, one wins. A
+ * namespace that the script may not read counts as existing.
+ *
+ * ARGV: 1 format, 2 epoch for a new namespace, 3 the connection's database, then the name, database and state key of each other namespace.
+ *
+ * @returns `exists`; or `beside`, the name of the other; or `missing`; or `format`, the other format.
+ */
+export const CREATE = script(`
+if not redis.call('HGET', KEYS[2], 'format') then
+  for at = 4, #ARGV, 3 do
+    local isElsewhere = ARGV[at + 1] ~= ARGV[3]
+    if isElsewhere and redis.pcall('SELECT', ARGV[at + 1]).err or redis.pcall('HGET', ARGV[at + 2], 'format') then
+      return {'beside', ARGV[at]}
+    end
+    if isElsewhere then redis.call('SELECT', ARGV[3]) end
+  end
+end
+${OPENING}
+return {'exists'}
+`)
+
+/**
  * Replaces the record of a gateway with its tombstone. It never creates the namespace.
  *
  * ARGV: 1 format, 2 unused, 3 id, 4 tombstone.

@@ -65,6 +65,8 @@ export interface UpstreamSubscriptions {
   counts(space: PublishSpace, names: readonly string[]): Promise<Asked<readonly number[]>>
   /** `PUBSUB CHANNELS` or `SHARDCHANNELS` at all masters, without what only gateways use. Not whole where there are too many to ask. */
   names(space: PublishSpace, pattern: string | undefined): Promise<Asked<readonly string[]>>
+  /** The channels of gateways that match a pattern, at all masters. Undefined if the upstream lacks or denies the command. */
+  reservedNames(space: PublishSpace, pattern: string): Promise<Asked<readonly string[] | undefined>>
   /** `PUBSUB NUMPAT`: the sum over all masters. */
   patterns(): Promise<Asked<number>>
 }

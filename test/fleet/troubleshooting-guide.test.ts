@@ -627,9 +627,6 @@ const CAUSES: Record<string, ((project: Project) => void | Promise<void>)[]> = {
   ],
   'Gateways use different namespaces or databases': [
     async (project) => {
-      await twoDeployments(project, (upstream) => ({ upstream: `${upstream}/1` }))
-    },
-    async (project) => {
       await twoDeployments(project, (upstream) => ({ upstream, 'upstream-namespace': 'other' }))
     },
   ],

@@ -3,7 +3,8 @@ import { shown, type Logger } from '../../base/log.ts'
 import type { PublishSpace } from '../../pubsub/registry.ts'
 import type { Asked, UpstreamSubscriptions } from '../../upstream/control-line.ts'
 import { RESERVED_PREFIX } from '../../upstream/names.ts'
-import { textOf, causeOf, isTransient } from '../../upstream/replies.ts'
+import { itemsOf, textOf, causeOf, isTransient } from '../../upstream/replies.ts'
+import { replyOf } from '../../upstream/reply-queue.ts'
 import type { Interest } from './interest.ts'
 import type { DataLink } from '../../upstream/data-link.ts'
 import { Cover, type Source } from './source.ts'
@@ -99,6 +100,22 @@ export class NativeSubscriptions implements UpstreamSubscriptions {
     const nodes = [...this.#nodes()]
     const answered = await Promise.all(nodes.map(askOne))
     return { value: found, isWhole: isEach(answered) && nodes.length > 0 }
+  }
+
+  async reservedNames(
+    space: PublishSpace,
+    pattern: string,
+  ): Promise<Asked<readonly string[] | undefined>> {
+    const args = ['PUBSUB', COMMANDS[space].list, pattern]
+    const values = await Promise.all(
+      [...this.#nodes()].map(({ command }) => replyOf((reply) => command.ask(reply, args))),
+    )
+    if (values.some((value) => value && isError(value) && !isTransient(value.message)))
+      return { value: undefined, isWhole: true }
+    return {
+      value: values.flatMap((value) => itemsOf(value).map(textOf)),
+      isWhole: values.length > 0 && values.every((value) => Array.isArray(value)),
+    }
   }
 
   async patterns(): Promise<Asked<number>> {

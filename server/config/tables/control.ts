@@ -2,6 +2,9 @@ import { AT_START, SECRET_FILE, boolean, choice, list, seconds, string } from '.
 
 export const MAX_NAMESPACE_LENGTH = 64
 
+/** The namespaces of the development profile begin with this. */
+export const DEV_NAMESPACE_PREFIX = 'dev.'
+
 /** What gateways of one upstream agree on: users, revocations, kills. */
 export const CONTROL = {
   'upstream-control': boolean(
@@ -11,7 +14,7 @@ export const CONTROL = {
   ),
   'upstream-namespace': string(
     'default',
-    'Gateways in the same namespace share users and revocations. Use letters, digits, `.`, `_` and `-`.',
+    'Gateways in the same namespace share users and revocations. Setting it accepts sharing channels with other deployments on the same upstream. Use letters, digits, `.`, `_` and `-`.',
     {
       ...AT_START,
       check: ([name = '']) =>

@@ -59,7 +59,10 @@ test('each database has its own users, and one that does not exist is named', as
   const fleet = await RealFleet.start()
   const add = (database, isUnready = false) =>
     fleet.add(`db${database}`, {
-      directives: { upstream: `redis://127.0.0.1:${fleet.upstream.port}/${database}` },
+      directives: {
+        upstream: `redis://127.0.0.1:${fleet.upstream.port}/${database}`,
+        'upstream-namespace': 'default',
+      },
       isUnready,
     })
   const [one, two, missing] = [await add(1), await add(2), await add(99, true)]

@@ -82,19 +82,22 @@ test('doctor warns before a deploy runs out of connections, and the gateway that
 test.each([
   ['database', '/1', 'default'],
   ['namespace', '/0', 'staging'],
-])('two deployments that differ in their %s are both warned', async (_what, path, namespace) => {
-  const fleet = await RealFleet.start()
-  const production = await fleet.add('a', { directives })
-  const upstream = `redis://127.0.0.1:${fleet.upstream.port}${path}`
-  const staging = await fleet.add('b', {
-    directives: { ...directives, upstream, 'upstream-namespace': namespace },
-  })
-  for (const gateway of [production, staging]) {
-    expect(await doctor(gateway)).toMatchObject(
-      says(0, /^warning +isolation .*\n.*its own Redis server/m),
-    )
-    expect(gateway.warnings(/Pub\/Sub ignores database numbers/)).toHaveLength(1)
-  }
-  await staging.stop()
-  await eventually(async () => (await doctor(production)).output).not.toContain('isolation')
-})
+])(
+  'deployments that accept sharing and differ in their %s are both warned',
+  async (_what, path, namespace) => {
+    const fleet = await RealFleet.start()
+    const production = await fleet.add('a', { directives })
+    const upstream = `redis://127.0.0.1:${fleet.upstream.port}${path}`
+    const staging = await fleet.add('b', {
+      directives: { ...directives, upstream, 'upstream-namespace': namespace },
+    })
+    for (const gateway of [production, staging]) {
+      expect(await doctor(gateway)).toMatchObject(
+        says(0, /^warning +isolation .*\n.*its own Redis server/m),
+      )
+      expect(gateway.warnings(/Pub\/Sub ignores database numbers/)).toHaveLength(1)
+    }
+    await staging.stop()
+    await eventually(async () => (await doctor(production)).output).not.toContain('isolation')
+  },
+)

@@ -372,6 +372,10 @@ export class ModelLinks implements UpstreamSubscriptions {
     return this.#answer([...all].filter((name) => glob.matches(name)))
   }
 
+  reservedNames(): Promise<Asked<undefined>> {
+    return this.#answer(undefined)
+  }
+
   patterns(): Promise<Asked<number>> {
     const all = new Set([...this.#server.natives.patterns()].map(({ name }) => name))
     for (const { held } of this.#server.links()) for (const cover of held.pattern) all.add(cover)

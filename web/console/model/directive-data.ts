@@ -179,7 +179,7 @@ export const EFFECTIVE: readonly Row[] = [
   ["upstream-max-lingering","0..2^31-1","10000","live","Maximum lingering upstream subscriptions. Further ones are unsubscribed immediately."],
   ["upstream-max-in-flight","memory, 65536..2^63-1","16mb","live","Maximum size of pending publishes to the upstream. Above it, the gateway stops reading from publishers."],
   ["upstream-control","yes, no","yes","start","Share users, revocations and kills among all gateways in the namespace. With no, each gateway has its own."],
-  ["upstream-namespace","text","default","start","Gateways in the same namespace share users and revocations. Use letters, digits, ., _ and -."],
+  ["upstream-namespace","text","default","start","Gateways in the same namespace share users and revocations. Setting it accepts sharing channels with other deployments on the same upstream. Use letters, digits, ., _ and -."],
   ["node-name","text","\"\"","start","Display name of this gateway. Empty uses the host name and port."],
   ["upstream-lease","seconds, 3..2^31-1","10","start","How long a disconnected gateway keeps serving without learning of new revocations."],
   ["upstream-control-loss","closed, open","closed","live","What a gateway does when its lease expires: stop delivering (closed) or continue with its last known state (open)."],
