@@ -43,6 +43,8 @@ const SYNTAX = `
   the command line and in \`CONFIG SET\` of a list, \`#ops\` is a value and only a lone \`#\` counts as a comment.
 - **Secrets** are write-only. \`CONFIG GET\` returns \`(redacted)\`, and \`CONFIG REWRITE\` leaves them where they are. The
   command line and \`CONFIG SET\` accept only the \`-file\` variant.
+- **Passwords, passphrases and the query of a hook or JWKS URL** are redacted too. If you pass the redacted value to
+  \`CONFIG SET\`, the current one stays. Anywhere else, \`(redacted)\` is an error.
 - **Encodings**, line ends and stray quotes are covered in [File formats](../operate/operations.md#file-formats).
 `
 

@@ -2,14 +2,12 @@ import { compileGlob } from '../../shared/base/glob.ts'
 import { quoteWord, splitWords } from '../../shared/base/words.ts'
 import { hasTrailingComment, unquotedHashes } from './comments.ts'
 import { directiveNames, findDirective, type Directive } from './directives.ts'
+import { isRedacted, redact, REDACTED } from './redaction.ts'
 import { settingOf, valueOf } from './settings.ts'
 import type { Setting, SettingMap, Settings } from './settings.ts'
 import { holdsSecret } from './tables/tokens.ts'
 import { parseValue, TRAILING_COMMENT, type Lines, type Parsed } from './values.ts'
 import type { Refusal } from './spec.ts'
-
-/** Replaces a secret. */
-const REDACTED = '(redacted)'
 
 /**
  * The answer to CONFIG GET: each name once, even if several patterns match it. Names are answered as they were
@@ -43,13 +41,17 @@ export function listConfig(
 
 function shownText(setting: Setting): string {
   const { directive, text } = setting
-  if (directive.secret) return text === '' ? '' : REDACTED
-  if (directive.name !== 'issuer') return text
+  if (directive.sensitive !== true) return text
+  if (directive.type !== 'lines') return redact(directive, text)
   return valueOf(setting, 'lines')
-    .map((words) =>
-      (holdsSecret(words) ? [...words.slice(0, 2), REDACTED] : words).map(quoteWord).join(' '),
-    )
+    .map((words) => shownLine(directive, words).map(quoteWord).join(' '))
     .join('\n')
+}
+
+/** A secret is the last word of its line. A property of a named issuer is as secret as that of the default issuer. */
+function shownLine(directive: Directive, words: readonly string[]): readonly string[] {
+  const like = directive.name === 'issuer' ? findDirective(`jwt-${words[1]}`) : directive
+  return like ? [...words.slice(0, -1), redact(like, words.at(-1) ?? '')] : words
 }
 
 /** A name and a value of CONFIG SET; byte strings. */
@@ -95,7 +97,13 @@ export function readPairs(
   }
   const changes: Change[] = []
   for (const [typed, directive, value] of known) {
-    const parsed = readValue(directive, value, settingOf(settings, directive))
+    const setting = settingOf(settings, directive)
+    // A tool that writes back what it has read changes nothing, so the secret also keeps its source.
+    if (isRedacted(value) && value === shownText(setting)) {
+      changes.push({ typed: typed.toLowerCase(), setting })
+      continue
+    }
+    const parsed = readValue(directive, value, setting)
     if ('reason' in parsed) return setError(typed.toLowerCase(), parsed.reason)
     const source = { kind: 'config-set', where: 'CONFIG SET' } as const
     changes.push({ typed: typed.toLowerCase(), setting: { directive, ...parsed, source } })
@@ -140,6 +148,10 @@ function readLines(directive: Directive, value: string, current: Lines): Parsed 
       if (!words || secret !== REDACTED) {
         return { reason: 'secrets must come from a file: set the -file variant of the property' }
       }
+    } else if (words.some(isRedacted)) {
+      const given = JSON.stringify(words)
+      words =
+        current.findLast((each) => JSON.stringify(shownLine(directive, each)) === given) ?? words
     }
     const next = parseValue(directive, words, parsed.value)
     if ('reason' in next) return next

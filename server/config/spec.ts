@@ -54,10 +54,10 @@ export interface Traits {
   readonly effect?: Effect
   /** CONFIG SET needs `enable-protected-configs` as well. */
   readonly protected?: true
-  /** Write-only: CONFIG GET answers `(redacted)`; neither the command line nor CONFIG SET takes it. */
+  /** Neither the command line nor CONFIG SET takes it. It must be {@link sensitive} too. */
   readonly secret?: true
   /**
-   * Readable with CONFIG GET as in Redis, but never repeated in an error or a log line. `refused`: a value with a secret is
+   * Redacted in CONFIG GET, and never repeated in an error or a log line. `refused`: a value with a secret is
    * refused or stripped of it, so that one in effect holds none.
    */
   readonly sensitive?: true | 'refused'

@@ -1,5 +1,6 @@
 import { isCount } from './checks.ts'
 import { unitHint, withoutUnits } from './durations.ts'
+import { isRedacted, REDACTED } from './redaction.ts'
 import {
   INT_MAX,
   ULONG_MAX,
@@ -69,6 +70,11 @@ export interface Parsed {
 
 const WRONG_COUNT: Refusal = { reason: 'wrong number of arguments' }
 
+const NOT_THE_SECRET: Refusal = {
+  reason: `${REDACTED} is how CONFIG GET hides a secret, and cannot be a value`,
+  remedy: 'Use the secret itself.',
+}
+
 /** The refusal of a comment after the values of a directive. */
 export const TRAILING_COMMENT: Refusal = {
   reason: 'a comment cannot follow a value',
@@ -93,6 +99,7 @@ export function parseValue(
   words: readonly string[],
   previous?: Value,
 ): Parsed | Refusal {
+  if (spec.sensitive && words.some(isRedacted)) return NOT_THE_SECRET
   const given =
     takesWords(spec) && words.length === 1 ? splitSpaces(spec, words[0] as string) : words
   const parsed = parseByType(spec, given, previous)

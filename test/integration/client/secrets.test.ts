@@ -41,10 +41,10 @@ async function told(server: TestGateway, admin: RawClient, logFile: string): Pro
     ['TOKEN', 'REVOCATIONS'],
     ['RESPCAST', 'AUDIT'],
     ['COMMAND', 'DOCS', 'AUTH'],
-    ['CONFIG', 'GET', 'jwt-*'],
-    ['CONFIG', 'GET', 'issuer'],
+    ['CONFIG', 'GET', '*'],
     ['CONFIG', 'GET', 'user'],
-    ['CONFIG', 'GET', 'upstream*'],
+    ['RESPCAST', 'CHANGED'],
+    ['RESPCAST', 'NODES'],
   ]) {
     admin.command(...command)
     admin.command('ECHO', 'passed')
@@ -191,6 +191,31 @@ describe('secrets', () => {
     }
     expect(text).toContain('(redacted)')
   })
+})
+
+test('the key in the URL of a failing hook or key server is not shown', async () => {
+  const logs = await open.server()
+  const logFile = join(logs.dir, 'log')
+  const url = `http://127.0.0.1:${logs.adminPort}/missing?key=canary-query`
+  const [server, admin] = await open.withTcp({
+    logFile,
+    directives: {
+      'publish-hook': `* ${url}`,
+      issuer: [
+        'issuer https://id.example',
+        'audience a',
+        'algorithms ES256',
+        `jwks-url ${url}`,
+      ].map((line) => ['acme', ...line.split(' ')]),
+    },
+  })
+  const page = await open.tcp(server)
+  await page.assertReply(['AUTH', 'jwt', await server.mint('42', { channels: ['a'] })], '+OK\r\n')
+  await pass(page, 'PUBLISH', 'a', 'x')
+  const text = await told(server, admin, logFile)
+  expect(text).toContain('/missing?(redacted)')
+  expect(text).toContain('404')
+  expect(text).not.toContain('canary')
 })
 
 describe('The password of the upstream', () => {

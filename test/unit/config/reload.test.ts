@@ -180,12 +180,9 @@ describe('a reload after CONFIG SET', () => {
     ])
     expect(reload(`${name} 1`)).toMatchObject({ kept: [name], reverted: ['maxclients'] })
     expect(reload(`${name} 1\ntimeout 1`)).toMatchObject({ kept: [name], reverted: [] })
-    expect(config.get([name, 'maxclients'])).toEqual([
-      [name, '2'],
-      ['maxclients', '10000'],
-    ])
+    expect([Number(config.value(name)), config.integer('maxclients')]).toEqual([2, 10_000])
     expect(reload(`${name} 3`)).toMatchObject({ kept: [], reverted: [] })
-    expect(config.get([name])).toEqual([[name, '3']])
+    expect(Number(config.value(name))).toBe(3)
   })
 
   test('keeps another kind of key with its algorithms, until the file names a new key', () => {

@@ -58,13 +58,13 @@ describe('CONFIG GET', () => {
     expect(config.get(['nosuch', 'user', 'use[r]', 'rename-command', '__proto__'])).toEqual([])
   })
 
-  test('shows passwords as Redis does, and secrets never', () => {
+  test('shows neither passwords nor secrets', () => {
     const secret = '0123456789abcdef0123456789abcdef'
     const config = configOfFile(
       `requirepass open\njwt-secret ${secret}\nissuer acme secret ${secret}\nissuer acme audience "a b"\n`,
     )
     expect(config.get(['requirepass', 'jwt-secret', 'jwt-previous-secret', 'issuer'])).toEqual([
-      ['requirepass', 'open'],
+      ['requirepass', '(redacted)'],
       ['jwt-secret', '(redacted)'],
       ['jwt-previous-secret', ''],
       ['issuer', 'acme secret (redacted)\nacme audience "a b"'],

@@ -46,14 +46,12 @@ test.each([
   for (const [name, value] of Object.entries(env)) vi.stubEnv(name, value)
   const source = read ? '--platform' : 'respcast.conf'
   const config = new Config(loadConfig({ argv: [source], env, cwd }))
-  expect(
-    Object.fromEntries(config.get(['history', 'presence', 'publish-hook', 'ws-allowed-origins'])),
-  ).toEqual({
+  expect(Object.fromEntries(config.get(['history', 'presence', 'ws-allowed-origins']))).toEqual({
     history: 'org:* sender yes\nanswer:* count 500 sender yes',
     presence: 'org:*',
-    'publish-hook': `org:* ${HOOK}`,
     'ws-allowed-origins': 'https://app.example',
   })
+  expect(config.lines('publish-hook')).toEqual([['org:*', HOOK]])
   expect(
     await commandHere(['--check', '--strict', source, '--maxclients', '10'], cwd),
   ).toMatchObject({ code: 0, errors: '' })
