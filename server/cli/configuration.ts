@@ -8,6 +8,7 @@ import { silentLog, type Logger } from '../base/log.ts'
 import type { Fetch } from '../token/verify/key-fetch.ts'
 import { networkFetch } from '../token/verify/network-fetch.ts'
 import {
+  devDefaultUser,
   devHistory,
   devIsolation,
   devPresence,
@@ -45,10 +46,12 @@ export function readConfig(
       : devIsolation(given)
   const dev = prepareDevProfile(input.cwd, devPassword, readOnly)
   const env = { ...input.env, ...dev.env }
-  return {
-    config: new Config(loadConfig({ ...input, env, argv: [...dev.argv, ...argv, ...last] })),
-    dev,
-  }
+  const load = (...more: string[]): Config =>
+    new Config(loadConfig({ ...input, env, argv: [...dev.argv, ...argv, ...last, ...more] }))
+  // The upstream's password file may be relative to the profile's `dir`.
+  const config = load()
+  const closing = devDefaultUser(config, readOnly)
+  return { config: closing.length === 0 ? config : load(...closing), dev }
 }
 
 /** Handles SIGHUP: runs {@link Config.reload}, and logs what it did and what it could not do. */

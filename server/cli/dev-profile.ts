@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { hashPassword } from '../acl/password.ts'
 import { isCovered } from '../config/warnings/glob-coverage.ts'
 import { MAX_HISTORY_RULES } from '../config/history-rules.ts'
 import type { Settings } from '../config/settings.ts'
@@ -8,6 +9,7 @@ import { DEV_NAMESPACE_PREFIX, MAX_NAMESPACE_LENGTH } from '../config/tables/con
 import { MAX_PRESENCE_RULES } from '../config/tables/presence.ts'
 import type { Lines } from '../config/values.ts'
 import { RespcastError } from '../base/errors.ts'
+import { upstreamCredentials } from '../upstream/settings.ts'
 
 /** The folder of the development profile, in the folder where the server is started. */
 export const DEV_DIR = '.respcast'
@@ -19,6 +21,12 @@ export const DEV_ISSUER = { iss: 'respcast-dev', aud: 'respcast', claim: 'respca
 export const DEV_ROLE = 'demo'
 
 const KEY_FILE = 'dev-key'
+
+/**
+ * The command line's own password for the user `default`, because another terminal does not have the upstream's. Vite's development
+ * server does not serve a file of this name.
+ */
+const PASSWORD_FILE = '.env.password'
 
 /** The development profile, which holds when nothing is configured, or an upstream alone. */
 export interface DevProfile {
@@ -88,6 +96,31 @@ export function devIsolation(settings: Settings): string[] {
   ]
 }
 
+/**
+ * The directives that close the user `default` if the upstream requires a login, which any local process could otherwise bypass. The user
+ * is local, so that no other development gateway opens it.
+ *
+ * @param settings With the profile's directives.
+ * @param readOnly Create nothing.
+ * @throws RespcastError `ERR_CONFIG` or `ERR_DATA_DIR`
+ */
+export function devDefaultUser(settings: Settings, readOnly: boolean): string[] {
+  const login = upstreamCredentials(settings)
+  if (login === undefined && settings.text('upstream-tls-cert-file') === '') return []
+  const own = readOnly ? newKey() : secretFile(settings.cwd, PASSWORD_FILE).toString('latin1')
+  const rules = [own, ...(login ? [login.password] : [])].map((each) => `#${hashPassword(each)}`)
+  return [
+    ...directive('user', 'default', 'on', ...rules, '~*', '&*', '+@all'),
+    ...directive('upstream-local-users', 'default', ...settings.list('upstream-local-users')),
+  ]
+}
+
+/** The password of {@link devDefaultUser} for commands in a folder, as a byte string; empty if there is none. */
+export function devPassword(cwd: string): string {
+  const exists = existsSync(resolve(cwd, DEV_DIR, PASSWORD_FILE))
+  return exists ? secretFile(cwd, PASSWORD_FILE).toString('latin1') : ''
+}
+
 /** The history rule of a standalone development server. The first matching rule applies, so it goes after the user's own rules. */
 export function devHistory(settings: Settings): string[] {
   if (!takesCatchAll(settings.lines('history'), MAX_HISTORY_RULES)) return []
@@ -118,8 +151,12 @@ export function hasDevKey(cwd: string): boolean {
  * @throws RespcastError `ERR_DATA_DIR`
  */
 export function devKey(cwd: string): Buffer {
+  return secretFile(cwd, KEY_FILE)
+}
+
+function secretFile(cwd: string, name: string): Buffer {
   const folder = resolve(cwd, DEV_DIR)
-  const path = join(folder, KEY_FILE)
+  const path = join(folder, name)
   try {
     mkdirSync(folder, { recursive: true, mode: 0o700 })
     if (!existsSync(path)) {

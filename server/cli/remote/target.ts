@@ -4,7 +4,7 @@ import { loadConfig } from '../../config/load.ts'
 import { Config } from '../../config/store.ts'
 import type { Node } from '../../upstream/node.ts'
 import { readPasswordFile, type UpstreamTls } from '../../upstream/settings.ts'
-import { hasDevKey } from '../dev-profile.ts'
+import { devPassword, hasDevKey } from '../dev-profile.ts'
 import { localHost, localTls } from '../local-server.ts'
 import { tokenConfiguration } from '../token/configuration.ts'
 import type { Invocation } from './arguments.ts'
@@ -41,7 +41,7 @@ export function findTarget(
     )
   const password =
     passwordFile === undefined
-      ? config.text('requirepass')
+      ? config.text('requirepass') || (config.isConfigured || user ? '' : devPassword(config.cwd))
       : readPasswordFile('--password-file', resolve(process.cwd(), passwordFile))
   return {
     argv,

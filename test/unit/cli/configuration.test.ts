@@ -84,3 +84,11 @@ test('the development profile adds no presence rule with an upstream, or beyond 
   const flags = Array.from({ length: 32 }, (_, at) => ['--presence', `room:${at}`]).flat()
   expect(read(...flags).config.lines('presence')).toHaveLength(32)
 })
+
+test('a client certificate for the upstream closes the default user of the development profile', () => {
+  const files = ['--upstream-tls-cert-file', 'cert.pem', '--upstream-tls-key-file', 'key.pem']
+  const { config } = read('--upstream', 'rediss://127.0.0.1', ...files)
+  const rules = config.lines('user').find(([name]) => name === 'default')
+  expect(rules?.join(' ')).toMatch(/^default on #[\da-f]{64} ~/)
+  expect(config.list('upstream-local-users')).toEqual(['default', 'admin'])
+})
