@@ -2,13 +2,7 @@ import * as task from './access-tasks.ts'
 import { CONFIRM_MS } from '../protocol/fleet.ts'
 import { textOf } from '../protocol/resp/shape.ts'
 import type { RespValue } from '../protocol/resp/types.ts'
-import {
-  PATTERN,
-  PATTERN_ERRORS,
-  patternWarning,
-  rejectEvidentPattern,
-  TARGET,
-} from './channel-target.ts'
+import { PATTERN, PATTERN_ERRORS, revokeTarget, TARGET } from './channel-target.ts'
 import {
   CONFIRM_ERRORS,
   confirmed,
@@ -127,12 +121,12 @@ export const recheckChannel = operation({
   example: { channel: 'room:7' },
   exampleResult: { sessions: 1 },
   async run(link, input) {
-    await rejectEvidentPattern(link, input)
     const live = input.live ?? input.beforeMs === undefined
-    const result = await revokeUpTo(link, { ...input, live }, (options) =>
-      task.recheckChannel(input.channel, options),
+    return revokeTarget(link, input, () =>
+      revokeUpTo(link, { ...input, live }, (options) =>
+        task.recheckChannel(input.channel, options),
+      ),
     )
-    return { ...patternWarning(input, result.sessions), ...result }
   },
   show: (result, input) => removal(input.channel, 'rechecked', result, input),
 })
@@ -169,11 +163,10 @@ export const removeMember = operation({
   example: { channel: 'room:7', user: '42', message: 'A moderator removed you' },
   async run(link, input) {
     const { channel, user } = input
-    await rejectEvidentPattern(link, input)
-    const result = await revokeUpTo(link, input, (options) =>
-      task.removeMember(channel, user, options),
+    const result = await revokeTarget(link, input, () =>
+      revokeUpTo(link, input, (options) => task.removeMember(channel, user, options)),
     )
-    return { ...namesOf(user), ...patternWarning(input, result.sessions), ...result }
+    return { ...namesOf(user), ...result }
   },
   show: (result, input) => removal(result.user, `removed from ${input.channel}`, result, input),
 })
@@ -186,12 +179,11 @@ export const mute = operation({
   example: { channel: 'room:7', user: '42', seconds: 600 },
   async run(link, input) {
     const { channel, user, ...options } = input
-    await rejectEvidentPattern(link, input)
-    await revoke(link, task.mute(channel, user, options), options)
+    await revokeTarget(link, input, () => revoke(link, task.mute(channel, user, options), options))
     // A mute ends no subscription, so its own count is 0. These are the user's sessions in the channel.
     const dryRun = task.removeMember(channel, user, { ...UP_TO_NOW, pattern: options.pattern })
     const sessions = await countSessions(link, dryRun)
-    return { ...namesOf(user), sessions, ...patternWarning(input, sessions) }
+    return { ...namesOf(user), sessions }
   },
   show: (result, input) =>
     removal(result.user, `muted in ${input.channel} ${span(input)}`, result, input),
@@ -219,9 +211,9 @@ export const closeChannel = operation({
   example: { channel: 'room:7', seconds: 3600 },
   exampleResult: { sessions: 1 },
   async run(link, input) {
-    await rejectEvidentPattern(link, input)
-    const result = await revoke(link, task.closeChannel(input.channel, input), input)
-    return { ...patternWarning(input, result.sessions), ...result }
+    return revokeTarget(link, input, () =>
+      revoke(link, task.closeChannel(input.channel, input), input),
+    )
   },
   show: (result, input) => removal(input.channel, `closed ${span(input)}`, result, input),
 })

@@ -1,7 +1,7 @@
 import { badArgument } from '../../../shared/operations/error.ts'
 import { withoutUnits } from '../../config/durations.ts'
 import { misuse, parse, type Word } from '../syntax/parse.ts'
-import { DURATION, takesPairs, type Parameter, type Syntax } from './syntax.ts'
+import { DURATION, NO_PATTERN, takesPairs, type Parameter, type Syntax } from './syntax.ts'
 
 /** A parsed command line. The operation's schema has not checked it yet. */
 export interface Invocation {
@@ -108,7 +108,7 @@ function valueOf(parameter: Parameter, words: readonly Word[]): unknown {
   const { name, value, schema } = parameter
   const text = words[0]?.text ?? ''
   if (value === DURATION) return secondsOf(name, text)
-  if (schema.type === 'boolean') return true
+  if (schema.type === 'boolean') return name !== NO_PATTERN
   // The schema rejects any other text, and names the range.
   const digits = withoutUnits(FLAG_UNITS.get(parameter.key), text)
   return schema.type?.includes('integer') && /^\d+$/.test(digits) ? Number(digits) : text

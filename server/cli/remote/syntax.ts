@@ -1,5 +1,6 @@
 // Derives the commands that talk to a running server from the table of operations.
 
+import { PATTERN } from '../../../shared/operations/channel-target.ts'
 import { CHANNEL } from '../../../shared/operations/fields.ts'
 import type { Operation } from '../../../shared/operations/operation.ts'
 import { boolean, object, type JsonSchema } from '../../../shared/operations/schema.ts'
@@ -34,6 +35,9 @@ export interface Syntax extends Command, Pick<Operation, 'example'> {
 
 /** The placeholder of a flag that takes seconds, or a number with a unit. */
 export const DURATION = '<duration>'
+
+/** The flag for `pattern: false`. */
+export const NO_PATTERN = '--no-pattern'
 
 /** The flags of all these commands. */
 export const SHARED_FLAGS: readonly Flag[] = [
@@ -166,6 +170,7 @@ function syntaxOf(operation: Syntax['operation'], entry: Entry): Syntax {
     .filter((key) => !entry.positional.includes(key))
     .map(parameterOf)
     .flatMap((flag) => (flag.key === 'seconds' ? [flag, withUnit(flag)] : [flag]))
+    .flatMap((flag) => (flag.schema === PATTERN.pattern ? [flag, negated(flag)] : [flag]))
   const { summary, example } = entry
   const isAtUrl = operation === 'doctor'
   return {
@@ -188,6 +193,10 @@ function syntaxOf(operation: Syntax['operation'], entry: Entry): Syntax {
 function withUnit(seconds: Parameter): Parameter {
   const text = 'The duration with a unit, such as 90s, 10m, 1h or 7d.'
   return { ...seconds, name: '--for', value: DURATION, text }
+}
+
+function negated(pattern: Parameter): Parameter {
+  return { ...pattern, name: NO_PATTERN, text: 'Treat the channel as a literal name, even org:*.' }
 }
 
 /** A shell needs neither batches nor base64. */

@@ -1,6 +1,6 @@
 // A declared name is literal, even if a user has put a `*` into it. The server cannot know that while the name's holders are offline.
 
-import { BackendError } from '../../../shared/operations/error.ts'
+import { hasStarSegment, onlyLiteralError } from '../../../shared/operations/channel-target.ts'
 import { namedArguments, type OperationMethods } from '../../../shared/operations/methods.ts'
 import { matchChannel, type Family } from './family.ts'
 
@@ -20,13 +20,10 @@ export function withLiteralNames(raw: GuardedMethods, families: readonly Family[
       const isAmbiguous = typeof channel === 'string' && /[*?[]/.test(channel)
       if (!isAmbiguous || (pattern ?? undefined) !== undefined || !matchChannel(families, channel))
         return call(...args)
-      const literally = (): Promise<unknown> => call({ ...input, pattern: false })
-      if (!channel.split(':').includes('*')) return literally()
-      // `room:*` is probably meant as a pattern, so the caller still gets the error. But it may be a user's name for a room.
-      return call(...args).catch(async (error: unknown) => {
-        if (error instanceof BackendError && error.argument === 'channel') await literally()
-        throw error
-      })
+      const result = await call({ ...input, pattern: false })
+      // As `revokeTarget` does. A server of the previous release may reject the name without revoking it.
+      if (hasStarSegment(channel)) throw onlyLiteralError(channel, input['dryRun'] === true)
+      return result
     }
   return Object.fromEntries(GUARDED.map((name) => [name, method(name)])) as GuardedMethods
 }

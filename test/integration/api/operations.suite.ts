@@ -132,7 +132,7 @@ export function testOperations(setUp: () => Promise<Directives[]>): void {
   describe.each(REMOVALS.filter(({ takes }) => takes.includes('channel')))(
     '$name',
     ({ name, takes, old, lift }) => {
-      test.each(['*', '?', '[a]', '\\a', 'a "b"\r\nPING'])(
+      test.each(['a*', '?', '[a]', '\\a', 'a "b"\r\nPING'])(
         'takes the channel %j literally',
         async (end) => {
           const { user, channel } = fresh()
@@ -140,6 +140,7 @@ export function testOperations(setUp: () => Promise<Directives[]>): void {
           await backend(name, input)
           expect(await access(token, input.channel)).toBe(old)
           expect(await access(token, `${channel}a`)).toBe('read write')
+          expect(await access(token, `${channel}ab`)).toBe('read write')
           if (lift) expect(await backend(lift, input)).toMatchObject({ lifted: 1 })
         },
       )
@@ -153,7 +154,7 @@ export function testOperations(setUp: () => Promise<Directives[]>): void {
         'fails after %s, unless pattern is set',
         async (words) => {
           const { user, channel } = fresh()
-          const [input, token] = [pick(takes, { user, channel: `${channel}*` }), await mint(user)]
+          const [input, token] = [pick(takes, { user, channel: `${channel}o*` }), await mint(user)]
           const [command, end] = words.split(' ')
           const client = await session(
             await minter.mint({
@@ -180,16 +181,26 @@ export function testOperations(setUp: () => Promise<Directives[]>): void {
         },
       )
 
-      test('stays literal with a warning if no session matches, and without one if a session has that name', async () => {
+      test('revokes only the literal name and fails, if a segment is * and no page is open', async () => {
         const { user, channel } = fresh()
-        const input = { ...pick(takes, { user, channel: `${channel}*` }), dryRun: true }
-        expect(await backend(name, input)).toMatchObject({
-          sessions: 0,
-          warning: expect.stringContaining('literally'),
-        })
+        const [input, token] = [pick(takes, { user, channel: `${channel}*` }), await mint(user)]
+        const failure = { code: 'BADREQUEST', argument: 'channel', retry: false }
+        expect(await backend(name, { ...input, dryRun: true })).toMatchObject(failure)
+        expect(await access(token, input.channel)).toBe('read write')
+        expect(await backend(name, input)).toMatchObject(failure)
+        expect(await access(token, input.channel)).toBe(old)
+        expect(await access(token, `${channel}orders`)).toBe('read write')
+        if (lift) expect(await backend(lift, input)).toMatchObject({ lifted: 1 })
+        expect(await backend(name, { ...input, pattern: false })).toHaveProperty('sessions')
+      })
+
+      test('stays literal if no session matches, or a session has that name', async () => {
+        const { user, channel } = fresh()
+        const input = { ...pick(takes, { user, channel: `${channel}o*` }), dryRun: true }
+        expect(await backend(name, input)).toMatchObject({ sessions: 0 })
         await join(user, `${channel}orders`)
         expect(await backend(name, { ...input, pattern: false })).toMatchObject({ sessions: 0 })
-        await join(user, `${channel}*`)
+        await join(user, `${channel}o*`)
         expect(await backend(name, input)).toEqual({
           sessions: 1,
           ...(input.user && { user: `jwt:${user}`, subject: user }),

@@ -560,3 +560,17 @@ test.each([1, 2, 3, 4])(
     expect(views.map(({ status }) => status)).toEqual(['live', 'live'])
   },
 )
+
+test('removeMember takes a declared name with a * segment, and fails unless it is marked as literal', async () => {
+  const { world, view, backend } = await start(['doc:algebra'])
+  const { text: token } = await finished(world.post('ann', { channels: ['doc:*'] }))
+  const page = world.page('ann', { token })
+  await pass(1)
+  await expect(finished(backend.removeMember('doc:*', 'ann'))).rejects.toMatchObject({
+    argument: 'channel',
+    retry: false,
+  })
+  await expect(finished(page.open('doc:*').ready)).rejects.toMatchObject({ prefix: 'NOPERM' })
+  await finished(backend.removeMember('doc:*', 'ann', { pattern: false }))
+  expect(view.statuses).toEqual(['live'])
+})
