@@ -10,6 +10,7 @@ import { MAX_PRESENCE_RULES } from '../config/tables/presence.ts'
 import type { Lines } from '../config/values.ts'
 import { RespcastError } from '../base/errors.ts'
 import { upstreamCredentials } from '../upstream/settings.ts'
+import { servedProblem } from './starter/served.ts'
 
 /** The folder of the development profile, in the folder where the server is started. */
 export const DEV_DIR = '.respcast'
@@ -21,6 +22,9 @@ export const DEV_ISSUER = { iss: 'respcast-dev', aud: 'respcast', claim: 'respca
 export const DEV_ROLE = 'demo'
 
 const KEY_FILE = 'dev-key'
+
+/** Vite's development server serves the other name, but not this one. */
+const UNSERVED_KEY_FILE = '.env.dev-key'
 
 /**
  * The command line's own password for the user `default`, because another terminal does not have the upstream's. Vite's development
@@ -52,9 +56,10 @@ export function prepareDevProfile(
   adminPassword = randomBytes(9).toString('base64url'),
   readOnly = false,
 ): DevProfile {
-  const standIn = readOnly && !hasDevKey(cwd) ? newKey() : undefined
+  const keyFile = keyFileOf(cwd)
+  const standIn = readOnly && !has(cwd, keyFile) ? newKey() : undefined
   return {
-    secret: standIn ? Buffer.from(standIn) : devKey(cwd),
+    secret: standIn ? Buffer.from(standIn) : secretFile(cwd, keyFile),
     env: standIn ? { RESPCAST_CONF_JWT_SECRET: standIn } : {},
     adminPassword,
     argv: [
@@ -62,7 +67,7 @@ export function prepareDevProfile(
       ...directive('http-playground', 'yes'),
       ...directive('jwt-issuer', DEV_ISSUER.iss),
       ...directive('jwt-audience', DEV_ISSUER.aud),
-      ...(standIn ? [] : directive('jwt-secret-file', KEY_FILE)),
+      ...(standIn ? [] : directive('jwt-secret-file', keyFile)),
       // Nobody else would take its clients over.
       ...directive('drain-grace-seconds', '0'),
       ...directive('drain-seconds', '0'),
@@ -117,8 +122,7 @@ export function devDefaultUser(settings: Settings, readOnly: boolean): string[] 
 
 /** The password of {@link devDefaultUser} for commands in a folder, as a byte string; empty if there is none. */
 export function devPassword(cwd: string): string {
-  const exists = existsSync(resolve(cwd, DEV_DIR, PASSWORD_FILE))
-  return exists ? secretFile(cwd, PASSWORD_FILE).toString('latin1') : ''
+  return has(cwd, PASSWORD_FILE) ? secretFile(cwd, PASSWORD_FILE).toString('latin1') : ''
 }
 
 /** The history rule of a standalone development server. The first matching rule applies, so it goes after the user's own rules. */
@@ -142,7 +146,15 @@ function takesCatchAll(rules: Lines, most: number): boolean {
 
 /** Reports whether the development profile has been used in a folder. */
 export function hasDevKey(cwd: string): boolean {
-  return existsSync(resolve(cwd, DEV_DIR, KEY_FILE))
+  return has(cwd, KEY_FILE) || has(cwd, UNSERVED_KEY_FILE)
+}
+
+function has(cwd: string, name: string): boolean {
+  return existsSync(resolve(cwd, DEV_DIR, name))
+}
+
+function keyFileOf(cwd: string): string {
+  return servedProblem(resolve(cwd)) === undefined ? KEY_FILE : UNSERVED_KEY_FILE
 }
 
 /**
@@ -151,7 +163,7 @@ export function hasDevKey(cwd: string): boolean {
  * @throws RespcastError `ERR_DATA_DIR`
  */
 export function devKey(cwd: string): Buffer {
-  return secretFile(cwd, KEY_FILE)
+  return secretFile(cwd, keyFileOf(cwd))
 }
 
 function secretFile(cwd: string, name: string): Buffer {

@@ -9,7 +9,7 @@ import { SECRET_MODE } from '../../storage/files.ts'
 import { configurationText, HOOK_SECRET, SECRET, USERS } from './configuration.ts'
 import { GITIGNORE, ignoreLines, missingIgnoreLines } from './git.ts'
 import { readOptions, type InitOptions } from './options.ts'
-import { servedWarning } from './served.ts'
+import { servedProblem } from './served.ts'
 import { BACKEND_ENV, backendEnvText, platformEnvText, quoted, type Secrets } from './variables.ts'
 import { misuse, parse } from '../syntax/parse.ts'
 import { INIT } from '../syntax/table.ts'
@@ -38,7 +38,7 @@ const IGNORE_LINES = ignoreLines([
  *
  * @returns The exit code.
  * @throws {BackendError} `BADREQUEST`
- * @throws RespcastError `ERR_DATA_DIR`: one of the files is there, or cannot be written. None is written then.
+ * @throws RespcastError `ERR_DATA_DIR`: one of the files is there, cannot be written, or would be served. None is written then.
  */
 export function init(args: readonly string[]): number {
   const options = readOptions(parse(INIT, args))
@@ -58,9 +58,8 @@ export function init(args: readonly string[]): number {
   } else {
     const isIgnored = writeFiles(options, secrets)
     process.stdout.write(nextSteps(options, secrets, isIgnored))
-    const folder = realpathSync(resolve(options.folder))
-    for (const warning of [isIgnored ? undefined : gitWarning(folder), servedWarning(folder)])
-      if (warning) process.stderr.write(`\nrespcast init: warning: ${warning}\n`)
+    const warning = isIgnored ? undefined : gitWarning(realpathSync(resolve(options.folder)))
+    if (warning) process.stderr.write(`\nrespcast init: warning: ${warning}\n`)
   }
   return 0
 }
@@ -68,6 +67,8 @@ export function init(args: readonly string[]): number {
 /** @returns Whether it wrote a `.gitignore`. In a folder that existed, the user decides what git takes. */
 function writeFiles(options: InitOptions, secrets: Secrets): boolean {
   const folder = resolve(options.folder)
+  const served = servedProblem(folder)
+  if (served !== undefined) throw new RespcastError('ERR_DATA_DIR', served)
   const files: readonly (readonly [string, string])[] = [
     [SECRET, `${secrets.jwt}\n`],
     [BACKEND_PASSWORD, `${secrets.backend}\n`],

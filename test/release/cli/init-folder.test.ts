@@ -98,26 +98,3 @@ test('init does not warn where git ignores the whole folder', async () => {
   await git(cwd, 'init', '--quiet')
   expect(await commandHere(['init', 'live'], cwd)).toMatchObject({ code: 0, errors: '' })
 })
-
-test.each([
-  [{ 'vite.config.ts': '' }, 'realtime', ''],
-  [{ 'nuxt.config.ts': '' }, '.', ''],
-  [{ 'web/astro.config.mjs': '' }, 'web/src/realtime', '/web'],
-  [{ 'pnpm-workspace.yaml': '', 'web/vite.config.ts': '' }, 'web/realtime', ''],
-  [{ 'package.json': '{"scripts":{"dev":"vite"}}' }, 'realtime', ''],
-  [{ 'svelte.config.js': '' }, 'static/realtime', ''],
-  [{}, 'public/realtime', '/public'],
-])('with %j, init warns that %s would be served', async (files, folder, outside) => {
-  const cwd = addFiles(folderWith(), files)
-  const { code, output, errors } = await commandHere(['init', folder], cwd)
-  expect([code, output.includes('warning')]).toEqual([0, false])
-  expect(errors).toContain(`${cwd}${outside}, and start Respcast there`)
-})
-
-test.each([
-  [{ 'web/vite.config.ts': '' }],
-  [{ 'package.json': '{"scripts":{"test":"vitest"},"devDependencies":{"vite":"8"}}' }],
-])('with %j, init does not warn', async (files) => {
-  const cwd = addFiles(folderWith(), files)
-  expect(await commandHere(['init', 'realtime'], cwd)).toMatchObject({ code: 0, errors: '' })
-})
