@@ -185,7 +185,8 @@ test('a Laravel callback that throws denies only its channel, unless it has fail
     prefixed(['team', 'found', 'gate', 'abort'].map((way) => `private-${way}.${id}`))
   const wanted = [...named(2), ...prefixed(['private-bound.9']), ...named(1)]
   expect(decodeJwt(await ann.token(wanted)).respcast.subscribe).toEqual(named(1))
-  for (const [name, status] of Object.entries({ broken: 500, down: 503 })) {
+  const failures = { broken: 500, down: 503, slow: 408, limited: 429 }
+  for (const [name, status] of Object.entries(failures)) {
     const channels = prefixed(['private-team.1', `private-${name}`])
     expect((await ann.post(JSON.stringify({ channels }))).status).toBe(status)
   }
