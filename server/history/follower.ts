@@ -6,7 +6,7 @@ import type { DeliveryOptions } from '../pubsub/entry.ts'
 import type { Subscriber } from '../pubsub/subscriber.ts'
 import type { Bursts } from './bursts.ts'
 import { LIVE_SEGMENT_BYTES, type Feed } from './feed.ts'
-import { gapFrame, positionFrame } from './frames.ts'
+import { gapFrame, noSendersFrame, positionFrame } from './frames.ts'
 import { Backlog, ReplayStep, type Cursor } from './replay.ts'
 import type { SortedList } from '../base/sorted-list.ts'
 import type { HistoryStore } from './store.ts'
@@ -162,6 +162,11 @@ export class Follower implements Pacer {
       this.#queue(gapFrame(this.#subscriber.encoding, channel, position), channel)
       counters.gaps++
     }
+  }
+
+  /** Reports that a channel's rule has stopped recording senders. */
+  reportNoSenders(channel: string): void {
+    this.#queue(noSendersFrame(this.#subscriber.encoding, channel), channel)
   }
 
   drained(): void {

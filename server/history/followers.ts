@@ -104,8 +104,10 @@ export class Followers {
         blockedReads.wakeAll()
         for (const feed of this.#feeds.values()) {
           const rule = store.rules.match(feed.channel)
+          const losesSenders = feed.rule.hasSender && rule?.hasSender === false
           feed.rule = rule ?? feed.rule
           for (const subscriber of [...this.#followersOf(feed)]) {
+            if (losesSenders) followerOf(subscriber)?.reportNoSenders(feed.channel)
             if (rule) followerOf(subscriber)?.drained()
             else unrecorded(subscriber)
           }

@@ -63,6 +63,12 @@ export function gapFrame(encoding: Encoding, channel: string, after: Position): 
   )
 }
 
+/** Encodes `xsenders <channel> 0`, or its comment in an event stream. */
+export function noSendersFrame(encoding: Encoding, channel: string): Buffer {
+  if (encoding !== 'events') return encodePush(3, ['xsenders', channel, 0])
+  return Buffer.from(`: senders {${field('channel', channel)},"recorded":0}\n\n`)
+}
+
 function field(name: string, byteString: string): string {
   return jsonField(name, Buffer.from(byteString, 'latin1'))
 }

@@ -127,6 +127,8 @@ function eventOf([kind, ...rest]: readonly RespValue[]): string {
     const [event, field] = confirmation
     return eventText(event, [memberOf(field, rest[0])])
   }
+  if (word === 'xsenders')
+    return `: senders {${memberOf('channel', rest[0])},${memberOf('recorded', rest[1])}}\n\n`
   if (word === 'progress') return `: progress ${Number(rest[0])}\n\n`
   if (word === 'paused') {
     const scopes = rest.map((scope) => `{${memberOf('scope', scope)}}`)

@@ -126,7 +126,7 @@ class Reader {
       else if (kind === 'xgap') this.#gap(channel, Number(rest[0]))
       else if (kind === 'xposition') this.#position(Number(channel))
       else if (kind === 'xunsubscribe') this.#confirmed.delete(channel)
-      else expect(['token', 'PONG']).toContain(kind)
+      else expect(['token', 'xsenders', 'PONG']).toContain(kind)
     }
   }
 

@@ -333,6 +333,8 @@ export class TestSession {
     for (const key of cursors.keys()) {
       if (added.has(key)) follow.set(key, { hasTime })
       this.push('xsubscribe', bytesOfString(key), this.#count)
+      if (this.#tokenUser !== undefined && this.#host.history.ruleOf(key)?.sender)
+        this.push('xsenders', bytesOfString(key), 1)
     }
     const replay = [...added].flatMap(([key, cursor]) => {
       const { gap, records } = this.#host.history.replay(key, cursor)

@@ -37,6 +37,12 @@ function subscribe(context: CommandContext, request: Request): void {
   for (const one of requests) {
     server.followers.add(client, one, client.identity.user.name)
     confirm(context, 'xsubscribe', one.channel, 'follow')
+    if (!client.identity.token || !one.rule.hasSender) continue
+    // Tells a page that a message without a sender is not another page's.
+    reply.push(3)
+    reply.bulk('xsenders')
+    reply.bulk(one.channel)
+    reply.integer(1)
   }
   server.followers.catchUp(client)
 }

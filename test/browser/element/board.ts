@@ -36,7 +36,7 @@ export const MAX_ROWS = 6
 const stream = (action, target, html = '') =>
   `<turbo-stream action="${action}" target="${target}"><template>${html}</template></turbo-stream>`
 
-/** @param layout `isNested`, `listSwap`, `rowSwap`, and Turbo's `refreshMethod`. */
+/** @param layout `isNested`, `listSwap`, `rowSwap`, and Turbo's `refreshMethod` and `hasSenders`. */
 export async function startBoard(browser, way, layout) {
   const { isNested, listSwap = 'innerHTML', rowSwap = 'innerHTML', refreshMethod } = layout
   const { libraries, attributes } = RELOADS[way]
@@ -72,16 +72,20 @@ export async function startBoard(browser, way, layout) {
     view(() => (site.isDown ? { status: 502, body: 'Bad Gateway' } : render()))
 
   const ids = Array.from({ length: MAX_ROWS }, (_, at) => at + 1)
-  const site = await startSite(browser, {
-    '/': view(list),
-    '/other': view(list),
-    '/empty': view(() => page()('')),
-    '/own.js': () => ({ type: 'text/javascript', body: OWN_FETCH }),
-    '/part/list': reload(() => part('list', listSwap, rows())),
-    ...Object.fromEntries(
-      ids.map((id) => [`/part/${id}`, reload(() => part(id, rowSwap, cell(id)))]),
-    ),
-  })
+  const site = await startSite(
+    browser,
+    {
+      '/': view(list),
+      '/other': view(list),
+      '/empty': view(() => page()('')),
+      '/own.js': () => ({ type: 'text/javascript', body: OWN_FETCH }),
+      '/part/list': reload(() => part('list', listSwap, rows())),
+      ...Object.fromEntries(
+        ids.map((id) => [`/part/${id}`, reload(() => part(id, rowSwap, cell(id)))]),
+      ),
+    },
+    { hasSenders: layout.hasSenders ?? isTurbo },
+  )
   const publish = (id, html) => site.publish(isTurbo ? JSON.stringify(html) : '', `team:${id}`)
 
   return Object.assign(site, {

@@ -98,7 +98,8 @@ describeInChromium('a page with <respcast-channel>', (browser) => {
     test.each(['replace', 'morph'])(
       'shows a change that overtakes a slow refresh that must %s',
       async (refreshMethod) => {
-        const site = await startBoard(browser(), way, { refreshMethod })
+        // With a history rule, the channel would resume after the recheck, without a reload.
+        const site = await startBoard(browser(), way, { refreshMethod, hasSenders: false })
         await site.open()
         await expect.poll(() => site.count('/part/list')).toBe(1)
         const slow = gate()

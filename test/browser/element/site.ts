@@ -24,14 +24,16 @@ export const pageWith = (body, { libraries = [] as string[], meta = META } = {})
  * An application with an embedded server, under a policy without inline scripts or `eval`.
  * `routes` maps a path to a function that returns HTML, or `{ status, type, body, headers }`.
  */
-export async function startSite(browser, routes, { policy = '' } = {}) {
+export async function startSite(browser, routes, { policy = '', hasSenders = false } = {}) {
   const site = { user: 'ann', closed: new Set(), rows: [], requests: [], printed: [], routes }
   const subscribe = (_user, { id }) => !site.closed.has(id)
   const { respcast, server, origin, route } = await startApplication(
     defineChannels({
-      'team:{id}': { subscribe },
+      'team:{id}': { history: hasSenders && { sender: true }, subscribe },
       'app:team:{id}': { subscribe },
       'chat:{id}': { history: true, subscribe, publish: subscribe },
+      'plain:{id}': { subscribe, publish: subscribe },
+      'anonymous:{id}': { history: { sender: false }, subscribe, publish: subscribe },
     }),
     {},
     { user: () => site.user },

@@ -25,11 +25,15 @@ describeInChromium('<respcast-channel> with Turbo', (browser) => {
       const meta = META.replace('>', ` data-user="${site.user}">`) + head
       return pageWith(body, { libraries: ['turbo'], meta })
     }
-    const site = await startSite(browser(), {
-      '/': render,
-      '/other': render,
-      '/rows': () => site.answer(asStream(stream('update', site.rows.map(item).join('')))),
-    })
+    const site = await startSite(
+      browser(),
+      {
+        '/': render,
+        '/other': render,
+        '/rows': () => site.answer(asStream(stream('update', site.rows.map(item).join('')))),
+      },
+      { hasSenders: true },
+    )
     site.answer = answer
     await site.open()
     // Action Cable publishes a stream as a JSON string.
@@ -114,18 +118,18 @@ describeInChromium('<respcast-channel> with Turbo', (browser) => {
   })
 
   /** A channel that pages may publish to. `rendered` counts the streams of pages that reach Turbo. */
-  async function startChat(options) {
-    const site = await start({ name: 'chat:7', ...options })
+  async function startChat({ channel = 'chat:7', ...options } = {}) {
+    const site = await start({ name: channel, ...options })
     await site.assertStatus('live')
     await site.page.evaluate(`globalThis.rendered = 0
       addEventListener('turbo:before-stream-render', ({ target }) => {
         if (target.innerHTML.includes('forged')) rendered++
       })`)
     const member = site.connectAs('bob')
-    await member.subscribe('chat:7', () => undefined).ready
+    await member.subscribe(channel, () => undefined).ready
     return Object.assign(site, {
       member,
-      forge: (payload = FORGED) => member.publish('chat:7', Buffer.from(payload)),
+      forge: (payload = FORGED) => member.publish(channel, Buffer.from(payload)),
       rendered: () => site.page.evaluate('rendered'),
     })
   }
@@ -161,6 +165,34 @@ describeInChromium('<respcast-channel> with Turbo', (browser) => {
     await site.add('from the backend')
     await site.assertRows()
     expect([await site.rendered(), site.count('/rows'), site.printed]).toEqual([0, 2, [WARNING]])
+  })
+
+  test.each(['plain:7', 'anonymous:7'])(
+    "runs no page's script on %s, which records no senders, and names the rule",
+    async (channel) => {
+      const site = await startChat({ channel })
+      await expect.poll(() => site.count('/rows')).toBe(1)
+      site.rows.push('stored')
+      await site.forge()
+      await site.assertRows()
+      await site.add('from the backend')
+      await site.assertRows()
+      expect([await site.rendered(), site.count('/forged.js'), site.printed]).toEqual([
+        0,
+        0,
+        [expect.stringMatching(`"${channel}".*sender yes`)],
+      ])
+    },
+  )
+
+  test('renders the streams of a replay', async () => {
+    const site = await startChat()
+    await expect.poll(() => site.count('/rows')).toBe(1)
+    await site.page.evaluate(`${CLIENT}.disconnect()`)
+    await site.add('while offline')
+    await site.page.evaluate(`${CLIENT}.connect()`)
+    await site.assertRows()
+    expect([site.count('/rows'), site.printed]).toEqual([1, []])
   })
 
   test('answers a flood during a reload with one more reload, and one warning', async () => {

@@ -85,7 +85,7 @@ describe('XSUBSCRIBE', () => {
     )
     expect(
       before
-        .filter(([kind]) => kind !== 'token')
+        .filter(([kind]) => kind !== 'token' && kind !== 'xsenders')
         .toSorted((a, b) => a.join().localeCompare(b.join())),
     ).toEqual([
       ['xgap', 'room:5', at(15)],

@@ -97,7 +97,7 @@ function wordsOf(value: RespValue): string[] {
 }
 
 /** Pushes about the connection. An SSE socket reports a `gap` for each new stream, and only the server offers a `pipeline`. */
-const UNRELATED = new Set(['token', 'lag', 'gap', 'pipeline'])
+const UNRELATED = new Set(['token', 'lag', 'gap', 'pipeline', 'xsenders'])
 
 class Session {
   readonly #peer: Peer

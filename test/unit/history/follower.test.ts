@@ -52,7 +52,7 @@ test('a revocation drops the queued replay of its channel, and moves the positio
   await bed.publisher.sendAndWait('TOKEN', 'REVOKE', 'CHANNEL', 'room:1', 'PERSIST')
   sink.blocks = false
   sink.writer?.onWritable()
-  expect(follower.read().slice(2)).toEqual([
+  expect(follower.read().slice(4)).toEqual([
     'xmessage room:2 a 2',
     'xunsubscribe room:1 1',
     'token revoked room:1 channel revoked',

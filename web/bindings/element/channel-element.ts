@@ -1,5 +1,5 @@
 import { eventIn } from '../../client/subscription/named.ts'
-import type { Message } from '../../client/types.ts'
+import type { Delivered } from '../../client/subscription/subscriber.ts'
 import { SubscriptionStore } from '../store/subscription-store.ts'
 import { beginInsertion, handOver, requestedAt, takeOver, tick } from './freshness.ts'
 import type { Freshness } from './freshness.ts'
@@ -7,7 +7,7 @@ import { watchHtmxReloads } from './htmx-reloads.ts'
 import { htmxAttribute, htmxSettled } from './htmx.ts'
 import { checkSession, pageConnection, type PageConnection } from './page-connection.ts'
 import { connectToTurbo, fetchStream, isPreview, onTurboVisit } from './turbo.ts'
-import { renderStream, warnOfSender } from './turbo.ts'
+import { renderStream, warnOfReload } from './turbo.ts'
 
 /** By then, the page's other scripts have run. A module cannot tell whether `DOMContentLoaded` has passed. */
 const scriptsRan = new Promise((resolve) => {
@@ -138,16 +138,17 @@ export class ChannelElement extends HTMLElement {
     this.#dispatch('stale')
   }
 
-  #receive(message: Message<string>, reloadSoon: () => void): void {
+  #receive(message: Delivered<string>, reloadSoon: () => void): void {
     const data = parsed(message.data)
     const named = eventIn({ ...message, data })
     this.#changed()
     if (typeof data === 'string' && this.hasAttribute('turbo')) {
-      // Turbo runs the scripts in a stream, and a message with a sender may come from any page.
-      if (message.sender) {
-        warnOfSender(message.channel, message.sender)
+      // Turbo runs the scripts in a stream, and any other message may come from a page.
+      if (message.isFromBackend) this.#stream(data, 0)
+      else {
+        warnOfReload(message.channel, message.sender)
         reloadSoon()
-      } else this.#stream(data, 0)
+      }
     }
     this.#dispatch('message', data)
     // The prefix keeps a publisher from choosing the type of a DOM event.

@@ -62,13 +62,17 @@ export function isPreview(): boolean {
 
 const warned = new Set<string>()
 
-/** Reports, once for each channel, that a message with a sender was not rendered. */
-export function warnOfSender(channel: string, sender: string): void {
+/** Reports, once for each channel, why a message was not rendered. */
+export function warnOfReload(channel: string, sender: string | undefined): void {
   if (warned.has(channel)) return
   warned.add(channel)
+  const name = JSON.stringify(channel)
   console.warn(
-    `Respcast: <respcast-channel turbo> reloads instead of rendering HTML that ${sender} published to ${JSON.stringify(channel)}. ` +
-      'Publish streams from your backend with a password, and give pages another channel.',
+    'Respcast: <respcast-channel turbo> reloads instead of rendering HTML that ' +
+      (sender
+        ? `${sender} published to ${name}. Publish streams from your backend with a password, and give pages another channel.`
+        : `a page may have published to ${name}. The channel needs a history rule with "sender yes", or the declaration ` +
+          'history: { sender: true }, and the page needs the permission to follow it.'),
   )
 }
 

@@ -527,6 +527,10 @@ class EventSocket implements ClientSocket {
   #event(block: string): void {
     const progress = /^: progress (\d+)$/.exec(block)
     if (progress) this.#progress(Number(progress[1]))
+    for (const comment of linesOf(block, ': senders ')) {
+      const about = JSON.parse(comment) as EventData
+      this.#follows.senders(field(about, 'channel'), Number(about['recorded']))
+    }
     const [json] = linesOf(block, 'data: ')
     if (this.#isOver || json === undefined) return
     const data = JSON.parse(json) as EventData

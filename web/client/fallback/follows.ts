@@ -21,6 +21,7 @@ export class Follows {
   readonly #follows = new Map<string, Follow>()
   /** Channels that the stream in use has yet to confirm. Its positions do not cover them. */
   #unconfirmed = new Set<string>()
+  readonly #withSenders = new Set<string>()
   #onResumable: (() => void) | undefined
 
   constructor(push: Push) {
@@ -52,6 +53,7 @@ export class Follows {
   delete(channel: string): boolean {
     const wasHeld = this.#follows.delete(channel)
     this.#unconfirmed.delete(channel)
+    this.#withSenders.delete(channel)
     this.#check()
     return wasHeld
   }
@@ -94,6 +96,15 @@ export class Follows {
 
   confirmed(channel: string): void {
     this.#unconfirmed.delete(channel)
+    // The previous stream may have had another rule, and this one reports its own next.
+    if (this.#withSenders.has(channel)) this.senders(channel, 0)
+  }
+
+  senders(channel: string, recorded: number): void {
+    if (!this.#follows.has(channel)) return
+    if (recorded) this.#withSenders.add(channel)
+    else this.#withSenders.delete(channel)
+    this.#push(pushOf('xsenders', channel, recorded))
   }
 
   message(data: EventData): void {

@@ -53,6 +53,8 @@ interface Progress {
 export class Feed {
   /** The cursor that the server was given. */
   readonly start: Cursor
+  /** The push `xsenders`: the server records the senders of this channel. */
+  hasSenders = false
   readonly #channel: Uint8Array
   readonly #environment: Pick<Environment, 'clock' | 'random'>
   readonly #past: Past

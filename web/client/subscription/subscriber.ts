@@ -68,6 +68,8 @@ export interface SubscriberParts extends HandleParts {
   readonly isOwn: (raw: Message) => boolean
   /** Reports whether this client's outbox has a message for a channel. */
   readonly isSending: (channel: string) => boolean
+  /** Reports whether the server records the senders of its followed channel. */
+  readonly hasSenders: () => boolean
   readonly environment: Environment
   readonly cursor: Cursor
   readonly outages: Outages
@@ -77,6 +79,12 @@ export interface SubscriberParts extends HandleParts {
   missed(): void
   /** The application has taken all that it was given. */
   drained(): void
+}
+
+/** A message, as the bindings see it. */
+export type Delivered<Data = Uint8Array> = Message<Data> & {
+  /** Set if the server would have named a page as its sender, and has named none. */
+  readonly isFromBackend?: true
 }
 
 /** A subscription but for the types of its events, which `EventTarget` does not know. */
@@ -101,6 +109,8 @@ export class Subscriber extends Handle implements Untyped {
   #keeps: boolean
   #dropped = 0
   #hasLoaded = false
+  /** The server recorded senders when it last caught up. Otherwise a replay may be of a time without them. */
+  #hadSenders = false
   /** The position of the state that the application started with, until it loads another. */
   #loadedAt: Position | undefined
   #checkedOutage: Outage | undefined
@@ -136,13 +146,18 @@ export class Subscriber extends Handle implements Untyped {
       cursor,
       hasRoom: () => !this.#canWait || this.#buffer.room > this.#sequence.length,
       joined: () => this.enter('live'),
-      deliver: (message) => this.deliver(message),
+      deliver: (message) => {
+        const isKnown = parts.hasSenders() && (this.#hadSenders || !message.replayed)
+        this.deliver(isKnown && !message.sender ? { ...message, isFromBackend: true } : message)
+      },
       gap: () => parts.missed(),
-      caughtUp: () =>
+      caughtUp: () => {
+        this.#hadSenders = parts.hasSenders()
         this.#inOrder(cursor.position, () => {
           this.#caughtUp.resolve()
           this.emit('caughtUp', undefined)
-        }),
+        })
+      },
     }
   }
 
@@ -225,7 +240,7 @@ export class Subscriber extends Handle implements Untyped {
   }
 
   /** Delivers a message once it is decoded: to the handler, the listeners, then the buffer. */
-  deliver(raw: Message): void {
+  deliver(raw: Delivered): void {
     const { cursor, decode, events, handler } = this.#parts
     const position = (this.#delivered = cursor.position)
     const isOwn = this.#parts.isOwn(raw)

@@ -70,6 +70,7 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
         this.entries.get(id)?.feed
           ? outages.isPaused('history')
           : outages.isPaused('plain') || outages.isPaused(`plain:${key}`),
+      hasSenders: () => this.entries.get(id)?.feed?.hasSenders === true,
       cursor: cursorOf(options.from ?? 'now', Boolean(options.latest)),
       ...reading,
       environment,
@@ -120,6 +121,7 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
     } else if (word.startsWith('x')) {
       const entry = this.entries.get(this.#followKind + key)
       if (word === FOLLOW.message || word === 'xgap') entry?.feed?.pushed(word, items)
+      else if (word === 'xsenders' && entry?.feed) entry.feed.hasSenders = items[2] === 1
       else if (word === 'xunsubscribe' && entry?.feed) this.lose(entry)
     } else if (word === 'gap') this.#gapPushed(items, key)
     for (const kind of KINDS) {

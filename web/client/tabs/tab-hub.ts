@@ -422,6 +422,10 @@ export class TabHub {
       for (const tab of this.#watches?.pushed(word, key) ?? []) this.#send(tab, bytes)
       return
     }
+    if (word === 'xsenders') {
+      for (const tab of this.#tabs) if (tab.names.follow.has(key)) this.#send(tab, bytes)
+      return
+    }
     if (word === 'xunsubscribe') {
       for (const tab of this.#tabs) this.#feeds?.remove(tab, key)
       this.#feeds?.ended(key)
