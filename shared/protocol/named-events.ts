@@ -6,8 +6,10 @@ import type { InputIn } from './channel-types.ts'
 export interface NamedEvent<Name extends string = string, Data = unknown> {
   readonly event: Name
   readonly data: Data
-  /** The `socketId` of the page that skips it. It is not verified. */
+  /** The `socketId` of the page that skips it. */
   readonly socket?: string | null | undefined
+  /** Set by the server if a page's event has the `socket` of a tab that has not sent it. */
+  readonly unverified?: true | undefined
   /** Set on the copies of an event for several channels. */
   readonly id?: string | undefined
 }

@@ -11,6 +11,7 @@ import { commandOf, dispatch } from '../client/imitation/commands.ts'
 import type { Command, Handlers } from '../client/imitation/commands.ts'
 import { messagePush, rangeEntry, type Recorded } from '../client/imitation/replies.ts'
 import type { SubscriptionKind } from '../client/types.ts'
+import { pagePayload, withoutProof } from '../../shared/protocol/socket-proof.ts'
 import type { TestHistory, TestRecord } from './test-history.ts'
 import type { TestHooks, Verdict } from './test-hooks.ts'
 import type { TestIds } from './test-ids.ts'
@@ -230,9 +231,11 @@ export class TestSession {
     const user = this.#tokenUser
     const isTrusted = user === undefined
     const isDenied = this.#isDenied(command.channel)
-    const asked = isTrusted || isDenied ? undefined : this.#host.hooks.ask(command, user)
+    const { payload } = withoutProof(command.payload)
+    const asked =
+      isTrusted || isDenied ? undefined : this.#host.hooks.ask({ ...command, payload }, user)
     if (asked) void this.#waitForHook(command, asked)
-    else this.#finishPublish(command, command.name === 'XCHECK' ? 0 : command.payload)
+    else this.#finishPublish(command, command.name === 'XCHECK' ? 0 : payload)
   }
 
   async #waitForHook(command: Command<'publish'>, asked: Promise<Verdict>): Promise<void> {
@@ -246,10 +249,12 @@ export class TestSession {
   #finishPublish(command: Command<'publish'>, verdict: Verdict): void {
     const { space, channel } = command
     const host = this.#host
-    const publish = (): number | string =>
-      typeof verdict === 'object'
-        ? host.published(space, bytesOfString(channel), verdict, this.#tokenUser)
-        : verdict
+    const user = this.#tokenUser
+    const publish = (): number | string => {
+      if (typeof verdict !== 'object') return verdict
+      const payload = user === undefined ? verdict : pagePayload(command.payload, verdict)
+      return host.published(space, bytesOfString(channel), payload, user)
+    }
     const run = (): number | string => {
       if (command.name !== 'XCHECK') return host.ids.once(command, this.user, publish)
       return typeof verdict === 'object' ? 1 : verdict

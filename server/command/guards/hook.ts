@@ -5,6 +5,7 @@ import type { Client } from '../../client/client.ts'
 import type { Hook } from '../../hook/hook.ts'
 import { failure } from '../../hook/verdict.ts'
 import type { PublishHookMessage } from '../../../shared/protocol/hook/publish-hook.ts'
+import { withoutProof } from '../../../shared/protocol/socket-proof.ts'
 import type { ErrorLine } from '../../resp/reply-writer.ts'
 import type { Request } from '../../resp/request.ts'
 import type { CommandContext } from '../context.ts'
@@ -99,7 +100,7 @@ function messageOf(
   const { info } = grant.token.claimed
   const sub = fromByteString(grant.sub)
   const channel = request.bytes(request.count - 2)
-  const payload = request.bytes(request.count - 1)
+  const payload = Buffer.from(withoutProof(request.bytes(request.count - 1)).payload)
   const id = idOf(request)
   return {
     channel: channel.toString(),

@@ -13,6 +13,7 @@ import { digestOf, idLimitsOf, logEvictedIds, type Once } from '../../broker/onc
 import type { CommandContext, Handler, Services } from '../context.ts'
 import { pipelineStep } from '../guards/pipeline.ts'
 import type { Command } from '../table.ts'
+import { changedPayload } from './page-payload.ts'
 import { idError, PublishRequest } from './publish-request.ts'
 
 /** The message of PUBLISH. Its bytes lie in the request; a buffer is made only if one has to be kept. */
@@ -101,9 +102,10 @@ function verdictOf(request: Request): Verdict | undefined {
 }
 
 /** The message of a publishing command. Its sender comes from the verified token, never from the request or a hook. */
-export function messageOf({ identity }: Client, space: PublishSpace, request: Request): Message {
+export function messageOf(client: Client, space: PublishSpace, request: Request): Message {
+  const { identity } = client
   const sender = identity.token && identity.user.name
-  const replacement = identity.token && verdictOf(request)?.payload
+  const replacement = changedPayload(client, request)
   const payload = replacement ? payloadOf(replacement) : new RequestPayload(request)
   return { space, key: request.name(request.count - 2), payload, sender }
 }

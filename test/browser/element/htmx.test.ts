@@ -222,6 +222,18 @@ describeInChromium('<respcast-channel> with htmx', (browser) => {
       await site.assertRows()
     })
 
+    test("gets a member's event that has this tab's id, and skips its own", async () => {
+      const site = await start('<respcast-channel name="plain:7"></respcast-channel>')
+      await site.assertStatus('live')
+      const socket = await site.page.evaluate(`globalThis.seen = []
+        addEventListener('respcast:event:said', ({ detail }) => seen.push(detail))
+        const { client } = document.querySelector('respcast-channel')
+        client.emit('plain:7', 'said', 'own').then(() => client.socketId)`)
+      const forged = { event: 'said', data: 'forged', socket }
+      await site.connectAs('bob').publish('plain:7', forged, { retry: true })
+      await expect.poll(() => site.page.evaluate('seen')).toEqual(['forged'])
+    })
+
     test("keeps the tab's own row, whose event it skips, against an older reload", async () => {
       const site = await start(`${element([])}
         <button hx-post="/add" hx-target="ul" hx-swap="beforeend">Add</button>`)

@@ -15,6 +15,8 @@ const channels = defineChannels({
   'board:{id}': { events, history: true, ...open },
   'public:{id}': { events, history: { count: 0 }, guests: true, ...open },
   'plain:{id}': { events, ...open },
+  'anonymous:{id}': { events, history: { sender: false }, ...open },
+  'open:{id}': open,
   'scene:{id}': { bytes: true, history: true, ...open },
   'inbox:{id}': { encoded: true, subscribe: (user, { id }) => id === `google:${user} 1` },
   price: { schema: Price, ...open },
@@ -45,6 +47,63 @@ test.each(['board:1', 'plain:1'])(
     await expect.poll(() => seen).toEqual([[4], [1, 2, 3, 4], [1, 2, 3, 4]])
   },
 )
+
+test.each(PAGE_TRANSPORTS)(
+  'over %s, a member cannot hide an event from a tab where no sender is recorded',
+  async (transport) => {
+    const { respcast, origin, route, page } = await startApplication(channels)
+    const names = ['plain:1', 'anonymous:1', 'open:1']
+    const token = await (await route(tokenRequest(names))).text()
+    const tabs = connectPages(transport, `${origin}/respcast`, { token, appDefaults: true })
+    onTestFinished(() => tabs.forEach((tab) => tab.close()))
+    const { client: member } = page('bob')
+    const bearer = await respcast.token('bob', { channels: names })
+    for (const name of names) {
+      const seen = await Promise.all(tabs.map((tab) => listen(tab, name)))
+      const copies = []
+      await member.subscribe(name, (message) => copies.push(message.text())).ready
+      await tabs[0].emit(name, 'moved', 1)
+      await respcast.emit(name, 'moved', 2, { except: tabs[0].socketId })
+      const marked = (data) => ({ event: 'moved', data, socket: tabs[0].socketId })
+      await expect.poll(() => copies).toEqual([1, 2].map((data) => JSON.stringify(marked(data))))
+      await member.publish(name, marked(3))
+      await member.publish(name, { ...marked(4), unverified: false }, { retry: true })
+      await fetch(`${origin}/respcast/publish/${name}`, {
+        method: 'POST',
+        headers: { authorization: `Bearer ${bearer}` },
+        body: JSON.stringify({ ...marked(5), proof: tabs[0].socketId }),
+      })
+      await expect
+        .poll(() => seen)
+        .toEqual([
+          [3, 4, 5],
+          [1, 2, 3, 4, 5],
+        ])
+    }
+  },
+)
+
+test('the same holds for a shard channel and a pattern, and a hook never sees the proof', async () => {
+  const { respcast, page } = await startApplication(
+    channels,
+    {},
+    { grants: () => ({ subscribe: ['open:*'] }) },
+  )
+  const [{ client }, { client: member }] = [page(), page('bob')]
+  const hooked = []
+  respcast.onPublish('open:{id}', (message) => void hooked.push(JSON.parse(message.payload)))
+  const seen = []
+  const on = { moved: (data) => seen.push(data) }
+  await client.ssubscribe('open:1', { on }).ready
+  await client.psubscribe('open:*', { on }).ready
+  await listen(member, 'open:1')
+  const marked = (data) => ({ event: 'moved', data, socket: client.socketId })
+  await client.emit('open:1', 'moved', 1)
+  await member.spublish('open:1', marked(2))
+  await member.publish('open:1', marked(3))
+  await expect.poll(() => seen).toEqual([2, 3])
+  expect(hooked).toEqual([1, 2, 3].map(marked))
+})
 
 test.each(PAGE_TRANSPORTS.flatMap((each) => ['zoë', ''].map((user) => [each, user])))(
   "over %s, a member cannot hide an event from a tab of the user '%s'",

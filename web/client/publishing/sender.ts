@@ -2,6 +2,7 @@ import { byteString, utf8Bytes, utf8Text } from '../../../shared/base/bytes.ts'
 import { jsonOf, warnOfNew, type OnLoss } from '../../../shared/base/json.ts'
 import { eventNameProblem } from '../../../shared/protocol/named-events.ts'
 import type { RespValue } from '../../../shared/protocol/resp/types.ts'
+import { SOCKET_KEY, socketIdOf } from '../../../shared/protocol/socket-proof.ts'
 import { reportUnawaited } from '../../../shared/base/unawaited.ts'
 import { bytesOf, payloadOf } from '../arguments.ts'
 import { inTime, type CallOptions } from '../call-options.ts'
@@ -55,7 +56,8 @@ export class Sender {
   readonly #onLoss = warnOfNew(new Set(), (losses) =>
     console.warn(`Respcast: a message loses data as JSON: ${losses}`),
   )
-  #socketId: string | undefined
+  /** The members that end this client's events. */
+  #own: { readonly socket: string; readonly proof: string } | undefined
   /** The user whose messages wait. Undefined: the next one that logs in. */
   #user: string | undefined
 
@@ -71,15 +73,25 @@ export class Sender {
   }
 
   get socketId(): string {
-    return (this.#socketId ??= randomId(() => this.#environment.random()))
+    return this.#ending().socket
+  }
+
+  #ending(): { readonly socket: string; readonly proof: string } {
+    if (this.#own) return this.#own
+    const proof = randomId(() => this.#environment.random())
+    return (this.#own = { socket: socketIdOf(proof), proof })
   }
 
   /** Reports whether a message is an event that this client has sent or caused. */
   isOwn(raw: Message): boolean {
-    const id = this.#socketId
-    if (id === undefined || !raw.text().includes(id) || eventIn(raw)?.socket !== id) return false
-    // Any subscriber can copy the id. The server names both the sender and this connection's user.
-    return !raw.sender || byteString(utf8Bytes(raw.sender)) === this.#host.online()?.user
+    const id = this.#own?.socket
+    if (id === undefined) return false
+    const text = raw.text()
+    const named = text.includes(id) && text.includes(SOCKET_KEY) ? eventIn(raw) : undefined
+    if (named?.socket !== id) return false
+    // Any subscriber can copy the id. The server then marks the event, and may name its sender.
+    if (!raw.sender) return named.unverified !== true
+    return byteString(utf8Bytes(raw.sender)) === this.#host.online()?.user
   }
 
   /** Reports whether the outbox has a message for a channel. */
@@ -109,7 +121,7 @@ export class Sender {
       // Socket.IO takes more data there, or an acknowledgement.
       if (typeof options !== 'object' || Object.keys(options).some((key) => !OPTIONS.includes(key)))
         throw new TypeError(`emit takes one value, and then the options ${OPTIONS.join(', ')}`)
-      return bytesOf(serialize({ event, data, socket: this.socketId }), 'A payload')
+      return bytesOf(serialize({ event, data, ...this.#ending() }), 'A payload')
     }
     return this.#reported(this.#route(channel, encode, options, event))
   }

@@ -30,6 +30,21 @@ test.each(['json', 'text', 'bytes'])(
   },
 )
 
+test("without senders, a tab skips its own event but not another tab's with its id", async () => {
+  const { server, client } = start('json')
+  const other = memoryClient(server.WebSocket, { token: 'any', codec: 'json' })
+  onTestFinished(() => other.close())
+  const seen = []
+  await client.subscribe('a', { on: { said: (data) => seen.push(data) } }).ready
+  await other.subscribe('a').ready
+  await client.emit('a', 'said', 1)
+  await other.publish('a', { event: 'said', data: 2, socket: client.socketId })
+  const escaped = `{"event":"said","data":3,"s\\u006fcket":"${client.socketId}"}`
+  await other.publish('a', new TextEncoder().encode(escaped))
+  await expect.poll(() => seen).toEqual([2, 3])
+  expect(server.published[0].text()).toBe(`{"event":"said","data":1,"socket":"${client.socketId}"}`)
+})
+
 const USERS = ['jwt:ann', 'jwt:bob', 'jwt@partner:ann', 'jwt:guest~1', 'jwt:zoë', 'jwt:zoÃ«']
 const LOGINS = [
   ...USERS.map((user) => [user, 'an opaque token', { token: 'any' }]),
