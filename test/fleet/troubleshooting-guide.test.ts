@@ -564,16 +564,6 @@ const CAUSES: Record<string, ((project: Project) => void | Promise<void>)[]> = {
       await project.send({ text: 1 })
     },
   ],
-  'No hook validates the messages of pages': [
-    async (project) => {
-      await project.start()
-      await project.separateApp()
-      const { received, becomes } = project.visit()
-      await becomes('live')
-      await project.send({ text: 1 })
-      await expect.poll(() => received).toEqual([{ text: 1 }])
-    },
-  ],
   'A body parser runs before the hook': [
     async (project) => {
       await project.startWithHook({ mistake: 'parses first' })

@@ -7,8 +7,9 @@ import type { Request } from '../../resp/request.ts'
 import type { Command } from '../table.ts'
 import type { ChannelArguments } from './description.ts'
 import { hookErrorInMulti, type Session } from './hook.ts'
+import { unvalidatedError } from './schemas.ts'
 
-/** The error line if a command's channels exceed a limit of the transport, or one of them is reserved. The whole command fails. */
+/** The error line if a command's channels exceed a limit of the transport, or one of them is reserved or lacks its hook. The whole command fails. */
 export function namesError(
   session: Session,
   command: Command,
@@ -39,11 +40,12 @@ export function namesError(
 }
 
 function nameError(
-  { client, server }: Session,
+  session: Session,
   { publishes }: Command,
   { kind }: ChannelArguments,
   name: string,
 ): ErrorLine | undefined {
+  const { client, server } = session
   const maxBytes = maxBytesOf(client.limits, kind)
   if (name.length > maxBytes) {
     const what = kind === 'pattern' ? 'pattern' : 'channel name'
@@ -51,7 +53,11 @@ function nameError(
   }
   if (kind === 'none') return undefined
   const reserved = server.broker.reservedError(kind === 'pattern' ? kind : 'channel', name)
-  return reserved ?? (publishes ? server.presence.events.publishError(name) : undefined)
+  return reserved ?? (publishes ? publishError(session, name) : undefined)
+}
+
+function publishError(session: Session, channel: string): ErrorLine | undefined {
+  return session.server.presence.events.publishError(channel) ?? unvalidatedError(session, channel)
 }
 
 function maxBytesOf(limits: ClientLimits, kind: ChannelArguments['kind']): number {

@@ -7,6 +7,8 @@ import type { ChannelDeclaration, Channels, ContentOf, HistoryOptions } from './
 
 const SEGMENT = /^(\{[A-Za-z_$][\w$]*\}|[^{}*?[\]\\]+)$/
 
+const PAYLOAD_VENDOR = 'respcast'
+
 type Definition = Pick<Family, Exclude<keyof ChannelDeclaration, 'events'>> &
   Pick<ChannelDeclaration, 'events'>
 
@@ -92,7 +94,19 @@ export function defineChannels(definitions: object): object {
 export function payload<Data>(): Schema<Data> & {
   readonly '~standard': { readonly types?: { readonly input: Data } | undefined }
 } {
-  return { '~standard': { version: 1, validate: (value) => ({ value: value as Data }) } }
+  const standard = {
+    version: 1 as const,
+    vendor: PAYLOAD_VENDOR,
+    validate: (value: unknown) => ({ value: value as Data }),
+  }
+  return { '~standard': standard }
+}
+
+/** Reports whether a family declares more about its messages than their type. */
+export function checksMessages({ schema, events }: Family): boolean {
+  if (!schema) return false
+  const { vendor } = schema['~standard'] as { vendor?: string }
+  return events !== undefined || vendor !== PAYLOAD_VENDOR
 }
 
 function familyOf(template: string, definition: Definition): Family {

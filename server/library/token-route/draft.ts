@@ -2,8 +2,10 @@ import { utf8ByteString } from '../../../shared/base/bytes.ts'
 import { compileGlob, escapeGlob } from '../../../shared/base/glob.ts'
 import { GRANT_LISTS, MAX_PATTERNS } from '../../../shared/token/claims.ts'
 import { quoteList } from '../../../shared/token/fault.ts'
+import { SCHEMAS_CLAIM } from '../../../shared/token/schemas.ts'
 import { RIGHTS } from '../../../shared/token/status.ts'
 import { decide, type Question } from '../channels/decide.ts'
+import { checksMessages } from '../channels/define.ts'
 import { matchChannel, noFamilyText, type Family, type Match } from '../channels/family.ts'
 import type { OwnToken } from '../token-issuer.ts'
 import type { Grants } from '../token.ts'
@@ -71,13 +73,20 @@ export async function draftOf(
     names,
     failed,
     base: isExtension ? source : undefined,
-    grants: merged(patterns, matches, rights),
+    grants: withSchemas(merged(patterns, matches, rights), families),
     status: {
       plain: [...new Set(plain)].join(' ') || undefined,
       bytes: families.flatMap(({ bytes, glob }) => (bytes ? glob : [])).join(' ') || undefined,
       rights: served.map((name) => (mayOwn(name) ? BOTH : (rights.get(name) ?? 0))).join(''),
     },
   }
+}
+
+/** Lists every family with a schema, since a role that only the server knows may let the page publish there. */
+function withSchemas(grants: Grants, families: readonly Family[]): Grants {
+  const templates = families.filter(checksMessages).map(({ template }) => template)
+  if (templates.length === 0) return grants
+  return { ...grants, claims: { ...grants.claims, [SCHEMAS_CLAIM]: templates.join(' ') } }
 }
 
 /** The route escapes its names, which servers of every release accept. */

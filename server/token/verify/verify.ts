@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { ClaimedGrant } from '../../../shared/token/claims.ts'
 import { readHeader } from '../../../shared/token/header.ts'
 import { MAX_TOKEN_BYTES, mismatch, TokenFault } from '../../../shared/token/fault.ts'
+import { readSchemas } from '../../../shared/token/schemas.ts'
 import { isGuestToken } from '../../../shared/token/status.ts'
 import type { JsonObject } from '../../../shared/token/text.ts'
 import { toByteString } from '../../base/byte-string.ts'
@@ -43,6 +44,8 @@ export interface VerifiedToken {
   /** It has the claim `respcast_settle`. */
   readonly settles: boolean
   readonly isGuest: boolean
+  /** The claim `respcast_schemas`, as text. */
+  readonly schemas: string | undefined
   readonly claimed: ClaimedGrant
   /** The payload as JSON text: placeholders in roles read it, also when a role is edited later. */
   readonly payload: string
@@ -144,6 +147,7 @@ function accept(
         expiresAtMs: read.expiresAtMs,
         settles: readSettles(payload),
         isGuest: isGuestToken(payload),
+        schemas: readSchemas(payload),
         claimed: read.claimed,
         payload: json,
       },

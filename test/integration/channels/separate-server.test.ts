@@ -2,9 +2,9 @@ import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseEnv } from 'node:util'
 import express from 'express'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { z } from 'zod'
-import { createBackend, defineChannels } from '../../../server/library/index.ts'
+import { createBackend, defineChannels, payload } from '../../../server/library/index.ts'
 import { listening } from '../../support/application/backend-library.ts'
 import {
   grantsOf,
@@ -13,6 +13,7 @@ import {
   startApplication,
   tokenRequest,
 } from '../../support/application/declared.ts'
+import { connectPages, PAGE_TRANSPORTS } from '../../support/client/fallback-client.ts'
 import { folderWith } from '../../support/folder.ts'
 import { freePort } from '../../support/network/free-port.ts'
 import { opener } from '../../support/wire/opened.ts'
@@ -53,12 +54,11 @@ test('the library reports once what the server lacks, and its lines are enough',
     '&org:*:orders',
     'history org:*:orders count 500',
     'presence user:*',
-    'publish-hook room:* <the URL of respcast.hook()>',
   ])
 
   const hookUrl = await listening((...args) => backend.hook()(...args))
   const { backend, url, route } = await start(['--hook', 'room:*', hookUrl], (path) => {
-    appendFileSync(path('respcast.conf'), lines.slice(0, 2).join('\n'))
+    appendFileSync(path('respcast.conf'), lines.join('\n'))
     const users = readFileSync(path('users.acl'), 'utf8')
     writeFileSync(path('users.acl'), users.replaceAll('&bench:*', `&bench:* ${rules}`))
   })
@@ -72,6 +72,56 @@ test('the library reports once what the server lacks, and its lines are enough',
   await backend.publish('org:1:orders', { id: 7 })
   await expect.poll(() => seen).toEqual([{ id: 7 }])
   expect(printed).toHaveLength(1)
+})
+
+test("without a hook, a page's message to a channel with a schema is rejected on every path", async () => {
+  const both = { subscribe: yes, publish: yes }
+  const schema = z.object({ text: z.string() })
+  const channels = defineChannels({
+    'room:{id}': { schema, ...both },
+    'room:{id}:events': { events: { said: schema }, ...both },
+    'room:{id}:granted': { schema, subscribe: yes },
+    'room:{id}:typed': { schema: payload(), ...both },
+    'room:{id}:open': both,
+  })
+  // This hook covers other names than those below.
+  const { backend, url } = await start(
+    ['--hook', 'room:a*', 'http://127.0.0.1:1/'],
+    undefined,
+    channels,
+  )
+  const grants = () => ({ publish: ['room:*:granted'] })
+  const route = backend.tokenRoute({ user: () => 'ann', grants })
+  const checked = ['room:1', 'room:1:events', 'room:1:granted']
+  const names = [...checked, 'room:1:typed', 'room:1:open']
+  const first = await (await route(tokenRequest(['room:1']))).text()
+  const token = await (await route(tokenRequest(names, 'ann', { token: first }))).text()
+  const forged = { text: 7, role: 'moderator' }
+  const reader = openPage(url, route).client
+  const seen = []
+  await reader.subscribe(names, ({ channel }) => seen.push(channel)).ready
+
+  const rejection = (name) => ({
+    prefix: 'REJECTED',
+    message: expect.stringContaining(`publish-hook ${name.replace('1', '*')} <`),
+  })
+  for (const transport of PAGE_TRANSPORTS) {
+    const tabs = connectPages(transport, url, { token, appDefaults: true })
+    onTestFinished(() => tabs.forEach((tab) => tab.close()))
+    const [tab] = tabs
+    for (const name of checked) {
+      for (const options of [{ retry: true }, { retry: false }])
+        await expect(tab.publish(name, forged, options)).rejects.toMatchObject(rejection(name))
+    }
+  }
+  await expect(reader.spublish('room:1', forged)).rejects.toMatchObject(rejection('room:1'))
+  const headers = { authorization: `Bearer ${token}` }
+  const response = await fetch(`${url}/publish/room:1`, { method: 'POST', headers, body: '{}' })
+  expect(response.status).toBe(422)
+
+  for (const name of names.slice(3)) await reader.publish(name, forged)
+  await backend.publish('room:1', { text: 'from the backend' })
+  await expect.poll(() => seen).toEqual([...names.slice(3), 'room:1'])
 })
 
 test('a rule of init records senders, and the library reports one that does not', async () => {

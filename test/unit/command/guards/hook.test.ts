@@ -370,3 +370,19 @@ test.each(['ready', 'timeout'])(
     expect(session.read()).toEqual(['REJECTED no'])
   },
 )
+
+test('a token that lists a schema publishes there only through a hook, also in a transaction', async () => {
+  const bed = new Bed(() => undefined)
+  const session = new LineClient(bed.core.connect({ protocol: 3 }), 0)
+  const claims = { sub: '42', respcast_schemas: 'room:{id} doc:{id}' }
+  await session.client.sendAndWait('AUTH', 'jwt', tokenFor({ channels: ['*'] }, claims))
+  const replies = [
+    ...(await bed.ask(session, 'PUBLISH', 'doc:1', 'alone')),
+    ...[['MULTI'], ['PUBLISH', 'doc:1', 'queued'], ['EXEC']].flatMap((args) =>
+      session.send(...args),
+    ),
+  ]
+  expect(replies.join().match(/REJECTED .*? publish-hook doc:\* /g)).toHaveLength(2)
+  for (const name of ['room:1', 'doc:1:cursors']) await bed.ask(session, 'PUBLISH', name, name)
+  expect(bed.delivered()).toEqual(['room:1', 'doc:1:cursors'])
+})

@@ -11,7 +11,6 @@ const fails =
   () =>
     Promise.reject(new BackendError({ code, message: code, retry }))
 const answers = (verdict) => async () => ({ verdicts: [verdict] })
-const hooked = (hook) => answers({ allowed: true, hook })
 
 /** Uses a backend for half an hour. */
 async function reportsOf(methods, definition = { schema: payload(), publish: () => true }) {
@@ -24,25 +23,6 @@ async function reportsOf(methods, definition = { schema: payload(), publish: () 
   }
   return reports
 }
-
-test.each([
-  ['has no hook', hooked(undefined)],
-  ['has a hook for only some names', hooked('room:[a-z]*')],
-  [
-    'loses its hook',
-    vi.fn<() => unknown>(hooked(undefined)).mockImplementationOnce(hooked('room:*')),
-  ],
-  ['is not configured in the backend', fails('CONFIG')],
-  ['denies the question', fails('NOPERM')],
-  ['rejects the password', fails('WRONGPASS')],
-  ['never answers', fails('UNREACHABLE', true)],
-  ['has revoked the probe', answers({ allowed: false, revocation: 'all' })],
-  ['has too low a ceiling', answers({ allowed: false, ceiling: 'browsers' })],
-])('reports an unvalidated schema once if the server %s', async (_name, explain) => {
-  const reports = await reportsOf({ explain })
-  expect(reports).toEqual([expect.stringContaining('publish-hook room:* ')])
-  expect(reports[0]).toContain('not validated')
-})
 
 test.each([
   [{ history: true, publish: () => true }, false, 1],
@@ -61,15 +41,16 @@ test.each([
 })
 
 test.each([
-  ...['*', 'room:*', 'room:{id}'].map((hook) => [`the hook ${hook}`, { explain: hooked(hook) }]),
-  [
-    'a later outage',
-    {
-      explain: vi.fn<() => unknown>(fails('UNREACHABLE', true)).mockImplementationOnce(hooked('*')),
-    },
-  ],
+  ['a missing hook, which the server reports to pages', { explain: answers({ allowed: true }) }],
+  ['an outage', { explain: fails('UNREACHABLE', true) }],
   ['a backend that mints no tokens', { token: fails('CONFIG') }],
-  ['a family that pages only read', { explain: fails('CONFIG') }, { schema: payload() }],
-])('does not report %s', async (_name, methods, definition) => {
-  expect(await reportsOf(methods, definition)).toEqual([])
+  ['a backend that may not ask', { explain: fails('NOPERM') }],
+])('does not report %s', async (_name, methods) => {
+  expect(await reportsOf(methods)).toEqual([])
+})
+
+test('asks again after an outage, and reports a lasting failure once', async () => {
+  const explain = vi.fn<() => unknown>(fails('WRONGPASS'))
+  explain.mockImplementationOnce(fails('UNREACHABLE', true))
+  expect(await reportsOf({ explain })).toEqual([expect.stringContaining('WRONGPASS')])
 })
