@@ -1,6 +1,7 @@
 import { inspect } from 'node:util'
 import type { LossWarning } from '../library/channels/encode.ts'
 import type { Family } from '../library/channels/family.ts'
+import { SchemaTimeError } from '../library/channels/schema-time.ts'
 import { validating } from '../library/channels/validating.ts'
 import { HookHealth, UNPROCESSABLE, type HookCall } from '../../shared/protocol/hook/health.ts'
 import { hookMatcher, type HookMatcher } from '../../shared/protocol/hook/pattern.ts'
@@ -31,6 +32,8 @@ export interface HookParts {
 /** A message that needs a hook's consent. */
 export interface HookRequest extends Pick<HookCall, 'user' | 'key'> {
   readonly isGuest?: boolean
+  /** Is charged for the time of a schema: the user, or a guest's network. */
+  readonly payer?: string
   /** A byte string, like `user`. */
   readonly id: string | undefined
   /** XCHECK: the verdict is kept for the XPUBLISH that follows. */
@@ -120,7 +123,7 @@ export class Hook {
     for (const abort of this.#aborts) abort.abort(new Error('the server is stopping'))
   }
 
-  async #call({ user, key, id, message }: HookRequest): Promise<Verdict> {
+  async #call({ user, key, id, message, payer }: HookRequest): Promise<Verdict> {
     const { clock, families, limits, peerLog } = this.#parts
     const { timeoutMs } = limits
     const abort = new AbortController()
@@ -136,7 +139,7 @@ export class Hook {
         // An endpoint may run the schema itself, and must not transform its output again.
         return this.#handler(isFunction ? valid : sent)
       }
-      return (families ? validating(families, handler, warnOfLoss) : handler)(sent)
+      return (families ? validating(families, handler, warnOfLoss, payer) : handler)(sent)
     }
     let hasAnswered = false
     let giveUp: (error: Error) => void
@@ -164,6 +167,10 @@ export class Hook {
       return this.#count(verdict)
     } catch (error) {
       const cause = describe(error)
+      if (error instanceof SchemaTimeError)
+        return this.fail('overloaded', cause, {
+          user: shown(fromByteString(user), limits.hidesUserData),
+        })
       const kind = kindOf(error, hasAnswered || (isFunction && !abort.signal.aborted))
       const isFinal = this.health.failed(call, kind, clock.monotonicMs())
       const who = isFinal ? { user: shown(fromByteString(user), limits.hidesUserData) } : {}

@@ -11,6 +11,7 @@ import type { PublishHook, PublishHookMessage } from '../../shared/protocol/hook
 import { parseJsonObject } from '../../shared/token/text.ts'
 import { bodyOf, readBody } from './http/body.ts'
 import { headerOf, requestOf } from './http/incoming.ts'
+import { SchemaTimeError } from './channels/schema-time.ts'
 import { badSetting } from './checks.ts'
 import { wallMs } from '../../shared/base/clock.ts'
 
@@ -77,7 +78,8 @@ export async function answerCall(call: HookCall, parts: HookParts): Promise<Hook
         : answer,
     ]
   } catch (error) {
-    report(error)
+    // A flood must not fill the application's log.
+    if (!(error instanceof SchemaTimeError)) report(error)
     return FAILURES[kindOfError(error) ?? 'error']
   }
 }

@@ -1,4 +1,5 @@
 import { isUtf8 } from 'node:buffer'
+import { networkOf, splitAddress } from '../../base/addresses.ts'
 import { fromByteString } from '../../base/byte-string.ts'
 import { digestOf } from '../../broker/once/once.ts'
 import type { Client } from '../../client/client.ts'
@@ -78,6 +79,7 @@ export async function askHook(
   const verdict = await hook.check({
     user,
     isGuest: client.isGuest,
+    payer: client.isGuest ? networkOf(splitAddress(client.origin.address).ip) : user,
     key: () => digestOf([user, request.bytes(request.count - 2), request.bytes(request.count - 1)]),
     id: idOf(request)?.toString('latin1'),
     isCheck: command.spec.onlyAsksHook === true,

@@ -5,20 +5,35 @@ import type {
 } from '../../../shared/protocol/hook/publish-hook.ts'
 import type { HookFunction } from '../hook-call.ts'
 import type { HookMethod } from '../hook.ts'
+import { GUEST_PREFIX } from '../token-route/guests.ts'
 import { encodeFromPage, type LossWarning } from './encode.ts'
 import { matchChannel, type Family } from './family.ts'
+import { ALL_GUESTS, SchemaTime } from './schema-time.ts'
 
-/** Lets a hook see only messages that their channel's schema accepts, in the form that the schema returns. */
+/** By declaration, because serverless code makes a backend for each request. */
+const times = new WeakMap<readonly Family[], SchemaTime>()
+
+/**
+ * Lets a hook see only messages that their channel's schema accepts, in the form that the schema returns.
+ *
+ * @param payer Is charged for the schema's time. Default: the user, or all guests together, since a visitor can have any number of ids.
+ */
 export function validating<Message extends PublishHookMessage>(
   families: readonly Family[],
   hook: (message: Message) => unknown,
   warn: LossWarning,
+  payer?: string,
 ): (message: Message) => Promise<PublishHookAnswer> {
+  const time = times.get(families) ?? new SchemaTime()
+  times.set(families, time)
   return async (message) => {
     const { family } = matchChannel(families, message.channel) ?? {}
     if (!family?.schema) return readHookAnswer(await hook(message))
     const text = message.b64payload === undefined ? message.payload : undefined
-    const encoded = await encodeFromPage(family, text, warn)
+    const encoded = await time.run(
+      payer ?? (message.sub.startsWith(GUEST_PREFIX) ? ALL_GUESTS : message.user),
+      () => encodeFromPage(family, text, warn),
+    )
     if ('problem' in encoded) return { reject: `The message ${encoded.problem}` }
     const answer = readHookAnswer(await hook({ ...message, payload: encoded.json }))
     return Object.values(answer).some((each) => each !== undefined)
