@@ -51,6 +51,7 @@ function connect({ origin }, options) {
 
 describe.each(Object.entries(BACKENDS))('the token route of %s', (_name, backend) => {
   const [own, other] = [1, 2].map(backend.channel)
+  const ownRoom = own.replace('private-team', 'presence-room')
 
   test('follows the contract', async () => {
     const stack = await startStack(backend)
@@ -83,7 +84,11 @@ describe.each(Object.entries(BACKENDS))('the token route of %s', (_name, backend
         aud: 'respcast',
         sub: '1',
         exp: Math.floor(iat) + 900,
-        respcast: { subscribe: granted, presence: granted, literal: true },
+        respcast: {
+          subscribe: granted,
+          presence: granted.filter((name) => name === ownRoom),
+          literal: true,
+        },
         respcast_settle: true,
       })
       expect(Math.round(iat * 1000)).toBeGreaterThanOrEqual(startMs)
@@ -102,7 +107,7 @@ describe.each(Object.entries(BACKENDS))('the token route of %s', (_name, backend
     })
     const subscriptions = [own, other].map((name) => client.subscribe(name, () => undefined))
     const statuses = () => subscriptions.map(({ status }) => status).join()
-    const room = client.presence(own)
+    const room = client.presence(ownRoom)
     await expect.poll(statuses).toBe('live,denied')
     await expect.poll(() => [...(room.members?.keys() ?? [])]).toEqual(['jwt:2'])
 
@@ -172,7 +177,7 @@ test.each([
   ]
   expect(decodeJwt(await ann.token(prefixed(wanted))).respcast).toEqual({
     subscribe: prefixed(granted),
-    presence: prefixed(granted),
+    presence: prefixed(granted.filter((each) => each.startsWith('presence-'))),
     literal: true,
   })
   expect(Laravel.logOf(stack.folder).includes('redis broadcaster')).toBe(name !== 'redis')
