@@ -48,7 +48,6 @@ export function createChannels(host: Environment & Connections & Routing & Token
     dataLine &&
     new PageMemory({
       clock,
-      config,
       line: dataLine,
       presence,
       gateways: () =>

@@ -262,7 +262,7 @@ export const PEER_LINES = {
   upstreamRefusesPublish: { level: 'warn', text: 'the upstream rejected a publish' },
   upstreamMemory: {
     level: 'warn',
-    text: "command rejected: the upstream is nearly full, and pages' members and subscriptions take over a tenth of it. Guests are rejected first. If this is no flood, raise its maxmemory",
+    text: 'command rejected: the upstream is nearly full. Guests are rejected first. If this is no flood, raise its maxmemory',
   },
   largePublishLost: {
     level: 'warn',

@@ -3,6 +3,9 @@ import { evictingPolicyOf } from './topology/requirements.ts'
 /** A full node's memory hovers around its limit, as client buffers come and go. */
 export const FULL_SHARE = 0.95
 
+/** A gateway reads the memory again when it has added this part of `maxmemory`. */
+export const REREAD_GROWTH = 0.01
+
 /** The memory of a node, in bytes. */
 export interface NodeMemory {
   /** Its `maxmemory`; 0 if it has none, or does not report it. */
@@ -12,6 +15,9 @@ export interface NodeMemory {
   readonly isCache: boolean
   readonly hasEvicted: boolean
 }
+
+/** The memory before the first reading. */
+export const UNREAD: NodeMemory = { limit: 0, used: 0, isCache: false, hasEvicted: false }
 
 /** Reads the fields of INFO. */
 export function memoryOf(info: ReadonlyMap<string, string>): NodeMemory {

@@ -1,7 +1,6 @@
 import type { Clock } from '../base/clock.ts'
-import type { Settings } from '../config/settings.ts'
 import type { DataLine } from './data-line.ts'
-import { FULL_SHARE, type NodeMemory } from './node-memory.ts'
+import { type NodeMemory, REREAD_GROWTH, UNREAD } from './node-memory.ts'
 
 /** `held`: a member, a state or a subscription. `passing`: a message or a state that expires, whose stores have their own limits. */
 export type Growth = 'held' | 'passing'
@@ -9,28 +8,20 @@ export type Growth = 'held' | 'passing'
 type Marks = Readonly<Record<'guest' | 'user', Readonly<Record<Growth, number>>>>
 
 /** The parts of `maxmemory` from which pages add nothing. Those that have joined can go on talking when others are kept out. */
-const SHARED: Marks = { guest: { held: 0.75, passing: 0.8 }, user: { held: 0.9, passing: 0.95 } }
+const MARKS: Marks = { guest: { held: 0.75, passing: 0.8 }, user: { held: 0.9, passing: 0.95 } }
 
-/** Without `upstream-reserve-memory`, the upstream may have been sized for its pages, so they stop only when it is full. */
-const DEDICATED: Marks = {
-  guest: { held: FULL_SHARE, passing: Infinity },
-  user: { held: 0.98, passing: Infinity },
-}
-
-/** Pages can always have this part of `maxmemory`, however much the application takes. */
+/** Beyond their marks, users can still have this part of `maxmemory`, if they leave as much free as they hold. */
 const GUARANTEED = 0.1
 
 /** What a subscription takes in the upstream, roughly. */
 const SUBSCRIPTION_BYTES = 300
 
-/** The memory is read again when pages have added this part of `maxmemory`, or at this age while they exceed {@link GUARANTEED}. */
-const REREAD_GROWTH = 0.01
+/** A page that asks for room renews a reading of this age. */
 const REREAD_MS = 1_000
 
 /** The parts of a gateway that {@link PageMemory} uses. */
 export interface PageMemoryParts {
   readonly clock: Pick<Clock, 'monotonicMs'>
-  readonly config: Settings
   readonly line: Pick<DataLine, 'budget' | 'readMemory' | 'subscriptionCount'>
   readonly presence: {
     readonly members: { readonly bytes: number }
@@ -45,8 +36,7 @@ export interface PageMemoryParts {
  */
 export class PageMemory {
   readonly #parts: PageMemoryParts
-  readonly #marks: Marks
-  #memory: NodeMemory = { limit: 0, used: 0, isCache: false, hasEvicted: false }
+  #memory = UNREAD
   #gateways = 1
   /** The memory that is not this gateway's pages, and the monotonic time from which a lower reading has to wait. */
   #others = { bytes: 0, atMs: -Infinity }
@@ -55,10 +45,11 @@ export class PageMemory {
   #isReading = false
   /** Bytes of `passing` growth that no reading includes yet. */
   #passingBytes = 0
+  /** The most that guests can be holding: they have added nothing since that much was held. */
+  #guestBytes = 0
 
   constructor(parts: PageMemoryParts) {
     this.#parts = parts
-    this.#marks = parts.config.boolean('upstream-reserve-memory') ? SHARED : DEDICATED
     parts.line.budget.onMemory = (memory) => this.#note(memory)
   }
 
@@ -67,17 +58,24 @@ export class PageMemory {
     const { limit, isCache, hasEvicted } = this.#memory
     if (limit === 0) return true
     const heldBytes = this.#heldBytes
-    // Each gateway has an equal part of the guarantee, so none needs to know what the others hold.
-    const fleetBytes = heldBytes * this.#gateways
-    const isOver = fleetBytes >= limit * GUARANTEED
     const isOld = this.#parts.clock.monotonicMs() - this.#asked.atMs >= REREAD_MS
     const grownBytes = heldBytes - this.#asked.heldBytes + this.#passingBytes
-    if ((isOver && isOld) || grownBytes >= limit * REREAD_GROWTH) void this.#read()
+    if (isOld || grownBytes >= limit * REREAD_GROWTH) void this.#read()
     const used = this.#others.bytes + heldBytes + this.#passingBytes
-    // A cache is always full, so there pages may take up to half. But one key with a TTL does not make a shared upstream a cache.
-    const hasSlack = isCache && (this.#marks === DEDICATED || (hasEvicted && !isGuest))
-    const counted = hasSlack ? Math.min(used, 2 * fleetBytes) : used
-    return !isOver || counted < limit * this.#marks[isGuest ? 'guest' : 'user'][growth]
+    const mark = limit * MARKS[isGuest ? 'guest' : 'user'][growth]
+    // A cache is always full. But one key with a TTL does not make a shared upstream a cache.
+    const makesRoom = isCache && hasEvicted
+    // Each gateway has an equal part of a guarantee, so none needs to know what the others hold.
+    const fleetBytes = heldBytes * this.#gateways
+    this.#guestBytes = Math.min(this.#guestBytes, heldBytes)
+    if (isGuest) {
+      const hasRoom = used < mark || (makesRoom && fleetBytes < (limit * GUARANTEED) / 2)
+      if (hasRoom && growth === 'held') this.#guestBytes = heldBytes
+      return hasRoom
+    }
+    if (used < mark || (makesRoom && fleetBytes < mark / 2)) return true
+    const userBytes = fleetBytes - this.#guestBytes * this.#gateways
+    return userBytes < Math.min(limit * GUARANTEED, limit - used)
   }
 
   /** Counts `passing` growth. */

@@ -31,7 +31,8 @@ export function memoryError(
   if (command.publishes) {
     const isKept = server.history.rules.match(request.name(request.count - 2)) !== undefined
     if (!isKept && !hasId(request)) return undefined
-    if (!pageMemory.hasRoom(client.isGuest, 'passing'))
+    // Users go on talking in a full upstream, where history and ids have stopped growing.
+    if (client.isGuest && !pageMemory.hasRoom(true, 'passing'))
       return rejected(session, `${NOT_PUBLISHED}: ${NEARLY_FULL}`)
     pageMemory.add(ENTRY_BYTES + (isKept ? request.length(request.count - 1) : 0))
     return undefined

@@ -147,11 +147,9 @@ test.each(Object.keys(FLOODS))(
   },
 )
 
-test.each([
-  ['seven accounts', (page) => `user${page % 7}`, {}],
-  ['guests without upstream-reserve-memory', () => '', { 'upstream-reserve-memory': 'no' }],
-])('%s cannot fill the upstream either', async (_who, userOf, directives) => {
-  const site = await start(directives)
+test('seven accounts cannot fill the upstream either', async () => {
+  const site = await start()
+  const userOf = (page) => `user${page % 7}`
   const rounds = [(names) => names.flatMap((name) => [...subscribe([name]), ...states([name])])]
   expect((await flood(site, userOf, [ownRooms, ...rounds])).isRejected).toBe(true)
   await site.write()
@@ -160,8 +158,7 @@ test.each([
 
 test('guests cannot fill an upstream of which the application has most, with one key that expires', async () => {
   const site = await start({}, 'volatile-lru')
-  // With the tenth that pages can always have, this stays below the 90 % at which users are rejected.
-  for (let at = 0; site.application.peakShare < 0.73; at++) {
+  for (let at = 0; site.application.peakShare < 0.83; at++) {
     await site.redis.set(`data:${at}`, 'a'.repeat(100_000))
     await site.write()
   }

@@ -7,16 +7,13 @@ const PERCENT = 1_000_000
 const CACHE = { maxmemory_policy: 'volatile-lru', db0: 'keys=9,expires=5' }
 
 /** Sizes are in percent of `maxmemory`. INFO is answered only by `answer`. */
-function start({ shares = 'yes', gateways = 1, fields = {} } = {}) {
-  const { clock, config, log } = new TestCore({
-    'upstream-share-memory': 'yes',
-    'upstream-reserve-memory': shares,
-  })
+function start({ gateways = 1, fields = {} } = {}) {
+  const { clock, config, log } = new TestCore()
   const budget = new MemoryBudget(config, log)
   const state = { members: 0, readings: [], backlog: { reads: 0, writes: 0 } }
   const readMemory = () => new Promise((resolve) => state.readings.push(resolve))
   const memory = new PageMemory({
-    ...{ clock, config, gateways: () => gateways },
+    ...{ clock, gateways: () => gateways },
     presence: {
       store: state,
       members: {
@@ -44,15 +41,16 @@ test.each([
   [{}, 10, 80, 'user', 'user'],
   [{}, 10, 90, '', 'user'],
   [{}, 10, 95, '', ''],
-  [{}, 9, 100, 'guest,user', 'guest,user'],
+  [{}, 0, 85, 'user', 'user'],
+  [{}, 1, 98, 'user', 'user'],
+  [{}, 4, 96, '', ''],
+  [{}, 0, 100, '', ''],
   [{ gateways: 4 }, 3, 80, 'user', 'user'],
-  [{ shares: 'no' }, 80, 94, 'guest,user', 'guest,user'],
-  [{ shares: 'no' }, 10, 95, 'user', 'guest,user'],
-  [{ shares: 'no' }, 10, 100, '', 'guest,user'],
   [{ fields: CACHE }, 10, 92, '', 'user'],
   [{ fields: { ...CACHE, evicted_keys: '1' } }, 40, 100, 'user', 'user'],
   [{ fields: { ...CACHE, evicted_keys: '1' } }, 50, 100, '', ''],
-  [{ shares: 'no', fields: CACHE }, 40, 100, 'guest,user', 'guest,user'],
+  [{ fields: { ...CACHE, evicted_keys: '1' } }, 4, 100, 'guest,user', 'guest,user'],
+  [{ fields: { ...CACHE, evicted_keys: '1' } }, 5, 100, 'user', 'user'],
   [{ fields: { maxmemory: '0' } }, 500, 600, 'guest,user', 'guest,user'],
 ])('with %o, pages have %i of %i percent in use', async (options, members, used, ...expected) => {
   const { state, answer, admitted } = start(options)
@@ -80,6 +78,15 @@ test('a flood is stopped before a reading shows it, and guests return when it ha
   }
   state.members = 20
   expect(admitted()).toBe('guest,user')
+})
+
+test('what guests hold does not count against the part that users have', async () => {
+  const { state, answer, admitted } = start()
+  await answer(50)
+  while (admitted() === 'guest,user') state.members++
+  await answer(50)
+  await answer(91)
+  expect([state.members, admitted()]).toEqual([25, 'user'])
 })
 
 test("the application's own growth and messages are noticed", async () => {
