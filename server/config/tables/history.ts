@@ -15,7 +15,7 @@ export const HISTORY = {
   ),
   'history-max-memory': memory(
     '128mb',
-    'Memory for all history. Above it, channels are evicted from the rule that holds the most. On gateways, `upstream-share-memory` can lower the default.',
+    'Memory for all history. Above it, channels are evicted from the rule that holds the most. Gateways lower the default in a small upstream.',
     { ...AT_START, range: [1_024, LONG_MAX] },
   ),
   'history-save': boolean(

@@ -43,7 +43,7 @@ export const PUBLISHING = {
   'publish-max-ids': integer(
     200_000,
     [1, INT_MAX],
-    'Remembered ids of `XPUBLISH` and idempotency keys. Above it, guests and then users with many ids lose their oldest. On gateways, `upstream-share-memory` can lower the default.',
+    'Remembered ids of `XPUBLISH` and idempotency keys. Above it, guests and then users with many ids lose their oldest. Gateways lower the default in a small upstream.',
   ),
   'publish-max-ids-per-user': integer(
     10_000,

@@ -1,17 +1,22 @@
 import type { DataLine } from '../../upstream/data-line.ts'
 import type { Policy } from './policy.ts'
 
+/** Eviction leaves a full history a little below its limit, which must not lower the next limit. */
+const FULL = 0.95
+
 /**
- * The limit that a recorder applies. A history that exceeds a lowered limit keeps its size, until it has shrunk by itself or the upstream
- * is nearly full. Meanwhile a write evicts only as much as it adds.
+ * The limit that a recorder applies. A history that may not grow keeps its size, until it has shrunk by itself or the upstream is nearly
+ * full. Meanwhile a write evicts only as much as it adds.
  */
 export class MemoryLimit {
   readonly #line: Pick<DataLine, 'budget' | 'readMemory'>
   readonly #policy: () => Policy
+  /** Infinity before the first check-in. */
+  #limitBytes = Infinity
   /** As of the last check-in. */
-  #lowered: number | undefined
-  /** The size that the history had when the limit was lowered, or 0. */
-  #heldBytes = 0
+  #storedBytes = 0
+  /** The upstream's memory has been read since the last check-in. */
+  #isRead = false
 
   constructor(line: Pick<DataLine, 'budget' | 'readMemory'>, policy: () => Policy) {
     this.#line = line
@@ -21,23 +26,40 @@ export class MemoryLimit {
   /** The limits as the scripts take them. */
   get scriptLimits(): readonly string[] {
     const policy = this.#policy()
-    const lowered = this.#line.budget.historyBytes(policy.maxMemory)
-    // A new limit waits for the check-in that shows the history's size.
-    if (lowered !== this.#lowered) return policy.limits
-    const isHeld = this.#heldBytes > 0 && !this.#line.budget.isNearlyFull
-    return isHeld ? policy.limitsWithin(this.#heldBytes, true) : policy.limitsWithin(lowered)
+    const bytes = Math.min(this.#limitBytes, policy.maxMemory)
+    return policy.limitsWithin(bytes, bytes !== this.#line.budget.historyBytes(policy.maxMemory))
   }
 
   /** Takes the result of a check-in. */
   note(storedBytes: number, hasEvicted: boolean): void {
+    const { budget } = this.#line
     const { maxMemory } = this.#policy()
-    const lowered = this.#line.budget.historyBytes(maxMemory)
-    if (lowered !== this.#lowered) this.#heldBytes = Math.min(storedBytes, maxMemory)
-    this.#lowered = lowered
-    if (Math.min(storedBytes, this.#heldBytes) <= lowered || this.#line.budget.isNearlyFull)
-      this.#heldBytes = 0
+    if (hasEvicted && this.#limitBytes < maxMemory)
+      budget.noteEviction('history-max-memory', this.#limitBytes)
+    this.#storedBytes = storedBytes
+    this.#isRead = false
     // The application may need the room sooner than the next regular poll.
-    if (this.#heldBytes > 0) void this.#line.readMemory()
-    if (hasEvicted && lowered < maxMemory) this.#line.budget.noteEviction('history-max-memory')
+    const isLarge = storedBytes > budget.smallHistoryBytes(maxMemory)
+    if (!isLarge || this.#limitBytes === Infinity) this.#update(storedBytes)
+    if (isLarge) void this.#read()
+  }
+
+  /** The application may have taken the room while the history was idle. */
+  noteWrite(): void {
+    if (this.#line.budget.smallHistoryBytes(this.#policy().maxMemory) < Infinity) void this.#read()
+  }
+
+  async #read(): Promise<void> {
+    if (this.#isRead) return
+    this.#isRead = true
+    const storedBytes = this.#storedBytes
+    await this.#line.readMemory()
+    this.#update(storedBytes)
+  }
+
+  #update(storedBytes: number): void {
+    const heldBytes = storedBytes >= this.#limitBytes * FULL ? this.#limitBytes : storedBytes
+    const { maxMemory } = this.#policy()
+    this.#limitBytes = this.#line.budget.historyLimit(maxMemory, storedBytes, heldBytes)
   }
 }

@@ -84,6 +84,7 @@ local function evict()
   if memory > maxMemory and hasOrphans() then return false end
   local isBehind = catchUp()
   if isBehind or memory <= maxMemory then return isBehind end
+  candidates = {}
   local isTaken, oldest, at, isTrimmed = {}, nil, 0, false
   for _ = 1, ${EVICTED_CHANNELS} do
     if memory <= maxMemory then break end

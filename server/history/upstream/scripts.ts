@@ -12,6 +12,8 @@ export const FORMAT = '1'
 /** Bounds on the work of one call, which keep it within a few milliseconds. */
 const EXPIRED_CHANNELS = 100
 const EXPIRED_MESSAGES = 500
+/** Enough for the largest batch to evict as much as it adds, however small the other channels are. */
+const EVICTION_ROUNDS = 8
 const READ_MESSAGES = 1_000
 const READ_BYTES = 262_144
 
@@ -211,7 +213,9 @@ call('ZADD', order, unpack(words))
 if #expiring > 0 then call('ZADD', expiry, unpack(expiring)) end
 -- Spares catchUp reading them again.
 if isTallied then rank(channels, tails) end
-evict()
+for _ = 1, ${EVICTION_ROUNDS} do
+  if not evict() or memory <= (tonumber(stored[4]) or 0) then break end
+end
 saveShares()
 call('HSET', state, 'broken', '0', 'memory', math.max(memory, 0))
 return {live, head, count, evictedRule, evictedIdleMs}

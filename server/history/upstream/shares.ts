@@ -102,7 +102,7 @@ local function catchUp()
   return #channels == ${TALLIED_CHANNELS} and tallied > from
 end
 
--- The next channel to evict, and its line of the index. Each rank is returned once per call.
+-- The next channel to evict, and its line of the index. Each rank is returned once, until candidates is emptied.
 local candidates = {}
 local function nextToEvict()
   local rule = rules[0]

@@ -459,7 +459,10 @@ export class UpstreamHistoryStore implements HistoryStore {
       names: this.#names,
       policy: () => this.#policy,
       limits: () => this.#limit.scriptLimits,
-      written: (count) => (this.recordedCount += count),
+      written: (count) => {
+        this.recordedCount += count
+        if (count > 0) this.#limit.noteWrite()
+      },
       joined: () => this.#sendCheckIn(),
     })
   }

@@ -8,6 +8,9 @@ import { MESSAGE_ARGUMENTS, AppendQueue, type Heard } from './append-queue.ts'
 /** Limits of one call, which keep the script short. */
 const BATCH_MESSAGES = 128
 const BATCH_BYTES = 524_288
+/** The upstream holds a call's messages several times before it evicts for them, so a small history gets small calls. */
+const BATCH_SHARE = 1 / 8
+const LEAST_BATCH_BYTES = 32_768
 const MAX_CALLS_IN_FLIGHT = 16
 
 /** A standby reads the head so often while it holds messages, and more rarely after an error. */
@@ -25,7 +28,7 @@ export interface WriterParts {
   readonly clock: Clock
   readonly link: Pick<DataLink, 'run'>
   readonly atEndOfTurn: (callback: () => void) => void
-  /** The policy's limits, as script arguments. */
+  /** The policy's limits, as script arguments. The first begins with the memory limit. */
   readonly limits: () => readonly string[]
   readonly written: (count: number) => void
   /** A write has evicted a channel of the rule with this index. @param idleMs The age of its newest message. */
@@ -127,9 +130,12 @@ export class Writer {
   }
 
   #flush(): void {
+    const wantedBytes = Number.parseInt(this.#parts.limits()[0] ?? '') * BATCH_SHARE
+    const maxBytes =
+      wantedBytes < BATCH_BYTES ? Math.max(wantedBytes, LEAST_BATCH_BYTES) : BATCH_BYTES
     while (this.isWriting && !this.#isStopped && this.#calls < MAX_CALLS_IN_FLIGHT) {
       const from = Math.max(this.#first, this.#sent + 1)
-      const args = this.#queue.batch(from - this.#first, BATCH_MESSAGES, BATCH_BYTES)
+      const args = this.#queue.batch(from - this.#first, BATCH_MESSAGES, maxBytes)
       if (args.length === 0) return
       this.#sent = from + args.length / MESSAGE_ARGUMENTS - 1
       this.#append(from, args)

@@ -126,6 +126,27 @@ test.each([1, 40])(
   },
 )
 
+test('a write of large messages evicts as much as it adds from small channels', async () => {
+  const fleet = await RealFleet.start()
+  const directives = { history: [['room:*']], 'history-max-memory': '4mb' }
+  await fleet.add('a', { directives })
+  const state = async () =>
+    (await fleet.upstream.ask('HMGET', `${DATA}history`, 'head', 'memory')).map(textOf).map(Number)
+  const publish = (from, count, bytes) => {
+    const script = `for at = ${from}, ${from + count - 1} do redis.call('PUBLISH', 'room:' .. at, string.rep('a', ${bytes})) end`
+    return fleet.upstream.ask('EVAL', script, '0')
+  }
+  await publish(0, 7_000, 1)
+  await eventually(async () => (await state())[0]).toBe(7_000)
+  await publish(7_000, 8, 400_000)
+  let [head, peak] = [0, 0]
+  while (head < 7_008) {
+    const now = await state()
+    ;[head, peak] = [now[0], Math.max(peak, now[1])]
+  }
+  expect(peak).toBeLessThanOrEqual(4 * MB)
+})
+
 test('ids above a lowered limit stay until the upstream is nearly full', async () => {
   const fleet = await RealFleet.start()
   const gateway = await fleet.add('a')

@@ -32,7 +32,7 @@ export const helloOf = ({ role = 'master', mode = 'standalone' }: Presented = {}
 
 /** The reply to INFO. */
 export const infoOf = ({ info = '' }: Presented = {}): string => {
-  const text = `# Server\r\nredis_version:7.0.0\r\nmaxmemory_policy:noeviction\r\n${info}`
+  const text = `# Server\r\nredis_version:7.0.0\r\nmaxmemory:0\r\nmaxmemory_policy:noeviction\r\n${info}`
   return `=${text.length + 4}\r\ntxt:${text}\r\n`
 }
 

@@ -26,6 +26,7 @@ import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { payloadOf } from '../../../server/delivery/segment.ts'
 import { historyNames } from '../../../server/history/upstream/names.ts'
 import type { DataLinkUser } from '../../../server/upstream/data-link.ts'
+import { MemoryBudget } from '../../../server/upstream/memory-budget.ts'
 import { HistoryBed } from '../../support/core/history-bed.ts'
 import { TestCore } from '../../support/core/test-core.ts'
 import { tokenFor } from '../../support/token/tokens.ts'
@@ -78,7 +79,7 @@ function gateway(failing: Script) {
     ...{ events: core.presence.events, local: core.presence.members },
     scheduler: new Scheduler(clock, turn.atEndOfTurn),
     control: { isAdmitted: true, self: { id: 'a', name: 'a' }, onFence() {} },
-    line: { connect, route() {}, budget: { historyBytes: (agreed) => agreed } },
+    line: { connect, route() {}, budget: new MemoryBudget(config, log, async () => {}) },
   } as unknown as UpstreamStoreParts & PresenceParts
   const history = new UpstreamHistoryStore(parts)
   history.start()

@@ -9,7 +9,7 @@ const CACHE = { maxmemory_policy: 'volatile-lru', db0: 'keys=9,expires=5' }
 /** Sizes are in percent of `maxmemory`. INFO is answered only by `answer`. */
 function start({ gateways = 1, fields = {} } = {}) {
   const { clock, config, log } = new TestCore()
-  const budget = new MemoryBudget(config, log)
+  const budget = new MemoryBudget(config, log, async () => {})
   const state = { members: 0, readings: [], backlog: { reads: 0, writes: 0 } }
   const readMemory = () => new Promise((resolve) => state.readings.push(resolve))
   const memory = new PageMemory({

@@ -117,7 +117,7 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
       maxLagMs: now.integer('upstream-max-lag'),
     }))
     this.#idsKey = dataKey(namespaceOf(settings), 'ids')
-    this.budget = new MemoryBudget(settings, log)
+    this.budget = new MemoryBudget(settings, log, () => this.readMemory())
     this.gaps = new Gaps(clock)
     this.interest = new Interest({
       clock,
@@ -215,10 +215,12 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
     const note = this.#routing?.noteFor(message)
     const subscribers = this.parts.registry.countReceivers(message.key)
     const moved = (line: string): void => this.misplaced(line, node)
+    this.budget.countId()
     const { maxIds, keptIds } = this.budget
     const call = { message, once, key, note, subscribers, moved, maxIds, keptIds }
     return owner.publishing.publishOnce(call, (answer) => {
-      if (once.evicted > 0 && once.share !== undefined) this.budget.noteEviction('publish-max-ids')
+      if (once.evicted > 0 && once.share !== undefined)
+        this.budget.noteEviction('publish-max-ids', maxIds)
       done(answer)
     })
   }
@@ -231,7 +233,7 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
   override async sweepSharedIds(): Promise<number> {
     const limits = [idLimitsOf(this.parts.settings).windowMs, this.budget.keptIds]
     const swept = await this.run(SWEEP_IDS, this.#idsKey, limits.map(String))
-    if (swept === -1) this.budget.noteEviction('publish-max-ids')
+    if (swept === -1) this.budget.noteEviction('publish-max-ids', this.budget.keptIds)
     return Number(swept === 1)
   }
 
