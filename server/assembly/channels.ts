@@ -5,7 +5,9 @@ import { BlockedReads } from '../history/blocked-reads.ts'
 import { Bursts } from '../history/bursts.ts'
 import { createHistory } from '../history/create.ts'
 import { Followers } from '../history/followers.ts'
+import { GuestHistory } from '../history/guest-history.ts'
 import { SnapshotFile } from '../history/snapshot/snapshot-file.ts'
+import { usageOf } from '../history/usage.ts'
 import { PublishHooks } from '../hook/hooks.ts'
 import { Presence } from '../presence/presence.ts'
 import type { Tokens } from '../token/tokens.ts'
@@ -44,21 +46,18 @@ export function createChannels(host: Environment & Connections & Routing & Token
     unrecorded: (follower) => follower instanceof Client && follower.close(CLOSES.upstreamGap),
   })
   const presence = new Presence({ ...stored, catalog: host.table.catalog, tokens: host.tokens })
-  const pageMemory =
-    dataLine &&
-    new PageMemory({
-      clock,
-      line: dataLine,
-      presence,
-      gateways: () =>
-        1 + control.nodes.filter(({ leaseEndsMs }) => leaseEndsMs > clock.monotonicMs()).length,
-    })
+  const gateways = (): number =>
+    1 + control.nodes.filter(({ leaseEndsMs }) => leaseEndsMs > clock.monotonicMs()).length
+  const pageMemory = dataLine && new PageMemory({ clock, line: dataLine, presence, gateways })
+  const maxMemoryBytes = (): number => usageOf(history, config).maxMemoryBytes
+  const guestHistory = new GuestHistory({ clock, maxMemoryBytes, gateways })
   const outageNotices = new OutageNotices({ ...host, history, presence })
   const hooks = new PublishHooks(host)
   const sweeper = new Sweeper(host)
   return {
     blockedReads,
     followers,
+    guestHistory,
     history,
     hooks,
     outageNotices,

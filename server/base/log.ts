@@ -264,6 +264,11 @@ export const PEER_LINES = {
     level: 'warn',
     text: 'command rejected: the upstream is nearly full. Guests are rejected first. If this is no flood, raise its maxmemory',
   },
+  guestHistory: {
+    level: 'warn',
+    text: "publish rejected: guests' messages fill a tenth of history-max-memory. If this is no flood, raise it, or lower the rule's age",
+    directives: ['history-max-memory'],
+  },
   largePublishLost: {
     level: 'warn',
     text: 'the upstream connection ended during a large publish: check proto-max-bulk-len and client-query-buffer-limit on the upstream',

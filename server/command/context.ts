@@ -22,6 +22,7 @@ import type { Startup } from '../base/startup.ts'
 import type { WorkerLink } from '../base/worker-link.ts'
 import type { BlockedReads } from '../history/blocked-reads.ts'
 import type { Followers } from '../history/followers.ts'
+import type { GuestHistory } from '../history/guest-history.ts'
 import type { HistoryStore } from '../history/store.ts'
 import type { PublishHooks } from '../hook/hooks.ts'
 import type { Presence } from '../presence/presence.ts'
@@ -106,6 +107,7 @@ export interface Services extends Pick<ReadinessHost, 'admission' | 'authenticat
   readonly brokerStatus: BrokerStatus
   readonly flusher: Pick<Flusher, 'delayMs' | 'isFull' | 'whenRoom'>
   readonly history: HistoryStore
+  readonly guestHistory: GuestHistory
   readonly followers: Followers
   readonly blockedReads: BlockedReads
   readonly hooks: PublishHooks

@@ -24,6 +24,7 @@ import {
   wrongArity,
 } from './error-texts.ts'
 import { Auditor, type EndAudit } from './guards/audit.ts'
+import { countGuestHistory, guestHistoryError } from './guards/guest-history.ts'
 import { askHook, callsHook, hookErrorInMulti, hookOf } from './guards/hook.ts'
 import { HookedSenders } from './guards/hooked-senders.ts'
 import { namesError } from './guards/names.ts'
@@ -319,6 +320,7 @@ export class Dispatcher {
       this.#hooked.add(client)
       return this.#hold(client, command, own, askHook(this.#context, hook, command, own))
     }
+    countGuestHistory(this.#context, command, request)
     return transaction && command.isExec && !transaction.dirty
       ? this.#exec(client, command, request, transaction)
       : this.#run(client, command, request)
@@ -341,7 +343,10 @@ export class Dispatcher {
       return onlySubscriberCommands(spec.name)
     }
     if (client.isMonitor && command.touchesData) return MONITORS_ONLY_WATCH
-    return memoryError(this.#context, command, request)
+    return (
+      guestHistoryError(this.#context, command, request) ??
+      memoryError(this.#context, command, request)
+    )
   }
 
   /** Dispatches a request again, with all checks, after `end`. */

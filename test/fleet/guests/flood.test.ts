@@ -91,9 +91,9 @@ const FLOODS = {
   ],
   'joins rooms, sets states, then gives them a TTL, and publishes': [
     ownRooms,
-    (names) => subscribe(names.slice(0, 40)),
-    (names) => states(names.slice(0, 40)),
-    (names) => states(names.slice(0, 40), 'PX', '600000'),
+    (names) => subscribe(names.slice(0, 65)),
+    (names) => states(names.slice(0, 65)),
+    (names) => states(names.slice(0, 65), 'PX', '600000'),
     (names) => names.slice(0, 20).map((name) => ['XPUBLISH', name, name, 'm'.repeat(2_000)]),
   ],
   'follows and watches rooms with long names': [

@@ -131,6 +131,15 @@ test('beside an application at 92 percent, guests are rejected and a user goes o
   expect(losses).toEqual(NO_LOSS)
 })
 
+test('guests who publish to public rooms evict no private history', async () => {
+  const redis = await startSharedRedis(onTestFinished, 16 * MB)
+  const site = await SERVERS.attach(redis.url)
+  await site.backend.publish('room:private', 'secret')
+  const replies = await floodGuests(site, 10, (name) => [['PUBLISH', name, 'm'.repeat(10_000)]])
+  expect(replies).toContain('guests have filled their part')
+  expect((await site.backend.history('room:private')).messages).toHaveLength(1)
+})
+
 test('history leaves room in an upstream whose INFO lacks maxmemory', async () => {
   const redis = await startSharedRedis(onTestFinished, 30 * MB, 'volatile-lru')
   await redis.fillTo(0.4)
