@@ -46,7 +46,7 @@ export async function startFleet({ root }) {
   }
 
   await expectStandby()
-  return { gateways, restart }
+  return { gateways, restart, upstream }
 }
 
 /** The backend library of a build, for one or more gateways. A user may read a room unless `removed` has the user. */

@@ -1,15 +1,23 @@
 /** @module-tag posix */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { launchChromium } from '../../browser/chromium.ts'
 import { inPage, openWindow } from '../../browser/client-page.ts'
 import { ADMIN } from '../../compatibility/support/server.ts'
 import { outcomeOf } from '../../compatibility/support/state.ts'
+import { askNode, textOf } from '../../support/topologies/ask-node.ts'
 import { LineConnection } from '../../support/wire/line-connection.ts'
 import { installBuilds } from './builds.ts'
 import { backendOf, PATIENCE, startFleet } from './fleet.ts'
 
 const ROOM = 'room:1'
+
+const removals = []
+let builds
+beforeAll(async () => {
+  builds = await installBuilds((remove) => removals.push(remove))
+}, 900_000)
+afterAll(() => removals.forEach((remove) => remove()))
 
 /** A browser window of one user. `site.backend` answers its token requests. */
 async function windowOf(browser, site, user) {
@@ -94,7 +102,7 @@ async function expectErasure(from, to, command) {
 }
 
 test('pages of the previous release stay open and right through an upgrade, and a rollback', async () => {
-  const { previous, current } = await installBuilds()
+  const { previous, current } = builds
   const { gateways, restart } = await startFleet(previous)
   const [a, b] = gateways
   const browser = await launchChromium()
@@ -161,3 +169,33 @@ test('pages of the previous release stay open and right through an upgrade, and 
       expect(await outcomeOf(server, { claims: { sub } })).toBe('-WRONGPASS token revoked')
   }
 }, 900_000)
+
+test('an upgrade keeps every ban, and a history that fills half of the upstream', async () => {
+  const { previous, current } = builds
+  const { gateways, restart, upstream } = await startFleet(previous)
+  const rooms = Array.from({ length: 20 }, (_, at) => `room:${at}`)
+  const lengths = ({ server }) =>
+    Promise.all(rooms.map(async (room) => (await server.run('XRANGE', room, '-', '+')).length))
+  const backend = backendOf(previous, gateways)
+  await backend.ban('mallory')
+  for (let round = 0; round < 15; round++)
+    await Promise.all(rooms.map((room) => backend.publish(room, 'm'.repeat(40_000))))
+  const all = rooms.map(() => 15)
+  await expect.poll(() => lengths(gateways[0]), PATIENCE).toEqual(all)
+  const [, used] = /used_memory:(\d+)/.exec(textOf(await askNode(upstream, 'INFO', 'memory')))
+  await askNode(upstream, 'CONFIG', 'SET', 'maxmemory', `${2 * used}`)
+
+  for (const gateway of gateways) await restart(gateway, current)
+  const state = async (name) =>
+    Number(textOf(await askNode(upstream, 'HGET', '{respcast:default:data}:history', name)))
+  // Each sweep of a recorder applies its limit, and moves this time.
+  for (let sweeps = 0; sweeps < 4; sweeps++) {
+    const beat = await state('beat')
+    await expect.poll(() => state('beat'), PATIENCE).toBeGreaterThan(beat)
+  }
+  for (const gateway of gateways) {
+    expect(await lengths(gateway)).toEqual(all)
+    const outcome = await outcomeOf(gateway.server, { claims: { sub: 'mallory' } })
+    expect(outcome).toBe('-WRONGPASS token revoked')
+  }
+})
