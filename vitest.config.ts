@@ -90,7 +90,7 @@ const ACCESS_PROMISES =
   'test/property/access/{busy-site,in-flight,promises,round-trips,scenarios}.test.ts'
 
 /** Once called, `embed` adopts every server of its process. */
-const EMBED = 'test/integration/embedding/framework/embed.test.ts'
+const EMBED = 'test/integration/{embedding/framework/embed,defaults}.test.ts'
 
 const FROM_TARBALLS = {
   globalSetup: [PREPARE, 'test/release/packages/pack.ts'],

@@ -1,11 +1,11 @@
 import type { Server } from 'node:http'
 import { fastify, type FastifyInstance } from 'fastify'
 import type { Settings } from '../config/settings.ts'
+import { expectsProxy } from './expected-proxy.ts'
 import { visibleLogOf } from './host/log.ts'
 import { proxyTrustOf, readForwarded } from '../http/proxy/trust.ts'
 import { NO_COMPILERS } from '../http/schema-compilers.ts'
 import type { EmbedOptions } from './options.ts'
-import { profileOf } from './profile.ts'
 
 const QUIET = { warn: (): void => {} }
 
@@ -27,10 +27,6 @@ export function borrow(server: Server, config: Settings, options: EmbedOptions):
   for (const listener of server.listeners('clientError'))
     if (!listeners.includes(listener)) server.off('clientError', listener as () => void)
   // The application's own setting, such as `trust proxy` in Express, cannot apply.
-  readForwarded(
-    app,
-    config,
-    profileOf(options).expectsProxy ? QUIET : (options.log ?? visibleLogOf(app)),
-  )
+  readForwarded(app, config, expectsProxy(options) ? QUIET : (options.log ?? visibleLogOf(app)))
   return app
 }

@@ -10,7 +10,6 @@ import type { Settings } from '../config/settings.ts'
 import { Defaults } from '../config/starter/defaults.ts'
 import { isCovered } from '../config/warnings/glob-coverage.ts'
 import { newSecret } from './generated-secret.ts'
-import { profileOf } from './profile.ts'
 import type { EmbedOptions } from './options.ts'
 
 /** The source of the settings that come from here, and so of a generated secret. */
@@ -37,7 +36,6 @@ export function channelDefaults(options: EmbedOptions, secret = newSecret()): So
   return (given, env, onMistake) => {
     const defaults = new Defaults(given, env, onMistake, 'option', FROM_CHANNELS)
     defaults.set({ port: '0', 'ws-allowed-origins': SAME_ORIGIN })
-    defaults.set(profileOf(options).directives)
     defaults.readIssuer()
     if (defaults.lacksKey) {
       if (env['RESPCAST_JWT_SECRET']) defaults.readSecret()

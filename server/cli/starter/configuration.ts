@@ -49,10 +49,6 @@ jwt-ceiling ${CEILING}
 # The tokens of respcast/backend live 15 minutes.
 ${issuer === OWN_ISSUER ? '' : '# '}jwt-max-lifetime ${OWN_MAX_LIFETIME}
 
-# With an upstream, leave most of its maxmemory to your application.
-upstream-share-memory yes
-upstream-reserve-memory yes
-
 # Optional: let clients resume after a reconnect, and see who is in a room.
 ${lines('history', 'room:* sender yes')}
 ${lines('presence', 'room:*')}

@@ -7,4 +7,10 @@ export const RETIRED_WITHOUT_EFFECT = withoutEffect({
   'warm-up': boolean('yes', 'Warm up the code at the start.', IMMUTABLE),
   'token-merge-revocations': boolean('yes', "Merge a user's repeated revocations.", ALWAYS_ON),
   'token-merge-channel-rechecks': boolean('yes', "Merge a channel's rechecks.", ALWAYS_ON),
+  'upstream-share-memory': boolean(
+    'yes',
+    'Limit history and ids to a share of the upstream.',
+    ALWAYS_ON,
+  ),
+  'upstream-reserve-memory': boolean('yes', 'Keep pages from filling the upstream.', ALWAYS_ON),
 })

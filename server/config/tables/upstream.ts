@@ -80,16 +80,6 @@ export const UPSTREAM = {
     'Maximum time that messages wait in the upstream for this gateway, at least 100. Above it, subscribers skip the backlog and get a gap, and followers catch up from history. 0 is unlimited.',
     { unit: 'milliseconds' },
   ),
-  'upstream-share-memory': boolean(
-    'no',
-    "Leaves most of the upstream's `maxmemory` to your application: history grows to at most a fifth, and publish ids to a tenth, unless you set their limits. With `no`, only a default limit that does not fit into `maxmemory` is lowered.",
-    AT_START,
-  ),
-  'upstream-reserve-memory': boolean(
-    'no',
-    "Keeps a reserve in the upstream's `maxmemory` for your application: guests add no members or subscriptions from 75%, and users from 90%. With `no`, they stop at 95% and 98%.",
-    AT_START,
-  ),
   'upstream-max-channels': integer(
     1_000_000,
     [1, INT_MAX],

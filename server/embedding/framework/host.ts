@@ -5,9 +5,9 @@ import type { Warn } from '../../library/channels/decide.ts'
 import type { Family } from '../../library/channels/family.ts'
 import { stoppedError } from '../../api/in-process.ts'
 import { configOf } from '../config.ts'
+import { EXPECTS_PROXY } from '../expected-proxy.ts'
 import { publicAddressOf } from '../host/listener.ts'
 import type { EmbeddedOptions } from '../options.ts'
-import { PROFILE, type Profile } from '../profile.ts'
 import { DEFAULT_PREFIX } from '../run-on.ts'
 import { isDevelopment } from './environment.ts'
 import { takeOver } from './handover.ts'
@@ -20,11 +20,6 @@ import {
   watchServers,
   type RequestEvent,
 } from './servers.ts'
-
-const DIRECTIVES: Profile['directives'] = {
-  'upstream-share-memory': 'yes',
-  'upstream-reserve-memory': 'yes',
-}
 
 const REPLACED =
   'embed() was called again, which replaces the earlier channels and hooks. Call it in one module, and import the result'
@@ -74,10 +69,9 @@ export class Host {
   /** Puts a call of `embed` in effect. */
   declare(given: EmbeddedOptions, families: readonly Family[]): void {
     const before = this.#declared as Declared | undefined
-    const profile: Profile = { directives: DIRECTIVES, expectsProxy: isDevelopment() }
     const templates = families.map(({ template }) => template).join(' ')
     this.#declared = {
-      options: { ...given, [PROFILE]: profile } as EmbeddedOptions,
+      options: { ...given, [EXPECTS_PROXY]: isDevelopment() } as EmbeddedOptions,
       templates,
       prefix: (given.prefix ?? DEFAULT_PREFIX).replace(/\/?$/, '/'),
       hooks: new Map(),

@@ -171,8 +171,6 @@ export const EFFECTIVE: readonly Row[] = [
   ["upstream-gap-ws","push, close","push","live","How to notify a WebSocket that may have missed messages: send a gap push, or close it so that it reconnects."],
   ["upstream-gap-tcp","close, ignore","close","live","Whether to close a TCP client that may have missed messages. Redis libraries handle reconnects but not the gap push."],
   ["upstream-max-lag","0..60000 milliseconds","0","live","Maximum time that messages wait in the upstream for this gateway, at least 100. Above it, subscribers skip the backlog and get a gap, and followers catch up from history. 0 is unlimited."],
-  ["upstream-share-memory","yes, no","no","start","Leaves most of the upstream's maxmemory to your application: history grows to at most a fifth, and publish ids to a tenth, unless you set their limits. With no, only a default limit that does not fit into maxmemory is lowered."],
-  ["upstream-reserve-memory","yes, no","no","start","Keeps a reserve in the upstream's maxmemory for your application: guests add no members or subscriptions from 75%, and users from 90%. With no, they stop at 95% and 98%."],
   ["upstream-max-channels","1..2^31-1","1000000","live","Maximum upstream subscriptions of this gateway. Further ones are rejected."],
   ["upstream-max-covers","1..1024","32","live","Maximum upstream patterns, which cover any number of local patterns. Above the limit, they are widened."],
   ["upstream-linger","seconds, 0..2^31-1","10","live","How long an upstream subscription outlives its last local subscriber, with ±50% jitter."],
@@ -424,4 +422,6 @@ export const IGNORED: readonly Group[] = [["Respcast stores no keys.", [
   ["warm-up","yes","fixed"],
   ["token-merge-revocations","yes","kept"],
   ["token-merge-channel-rechecks","yes","kept"],
+  ["upstream-share-memory","yes","kept"],
+  ["upstream-reserve-memory","yes","kept"],
 ]]]
