@@ -204,6 +204,9 @@ export default {
     'import/no-unassigned-import': ['error', { allow: ['reflect-metadata', '../demo/style.css'] }],
     'typescript/consistent-return': 'off',
     'typescript/no-unsafe-type-assertion': 'off',
+    // These two reject the same assertions, and `never` as the type of a parameter that takes anything.
+    'typescript/no-unsafe-class-instance-assignment': 'off',
+    'typescript/no-unsafe-never': 'off',
     'unicorn/consistent-function-scoping': 'off',
     'unicorn/no-array-sort': 'off',
     'unicorn/no-array-reverse': 'off',

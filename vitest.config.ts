@@ -19,7 +19,7 @@ function project(name: string, folders: string[], options: Options = {}) {
     execArgv: ['--disable-warning=RespcastWarning'],
     // Tests keep no state in modules, so files share one module graph: imports are most of a short file's time.
     isolate: false,
-    experimental: { fsModuleCache: true },
+    fsModuleCache: true,
     // Many files wait for other processes, so three workers pay off even on two cores.
     maxWorkers: Math.max(3, availableParallelism() - 1),
     // These only end a test that hangs.
@@ -42,7 +42,7 @@ const IN_CHROMIUM = { globalSetup: [PREPARE, 'test/browser/shared-chromium.ts'] 
 const BUILT_CLIENT = {
   setupFiles: 'test/support/assert-built-client.ts',
   // Its entries ignore `alias`, so another project's would mix the sources with the built files.
-  experimental: { fsModuleCache: false },
+  fsModuleCache: false,
   alias: Object.entries({ '(index|errors)': 'client', 'fallback/fallback': 'fallback' }).map(
     ([source, built]) => ({
       find: new RegExp(`^.*/web/client/${source}\\.ts$`),

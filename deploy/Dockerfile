@@ -1,5 +1,5 @@
 # In a clone, or in the unpacked tarball: docker build -f deploy/Dockerfile -t respcast .
-FROM node:24-bookworm-slim AS build
+FROM node:26-bookworm-slim AS build
 WORKDIR /src
 # The tarball is already built, and has no lockfile.
 COPY package*.json ./
@@ -9,7 +9,7 @@ COPY . .
 RUN if [ -d server ]; then npm run build && npm prune --omit=dev --ignore-scripts; fi \
   && rm -rf dist/cjs dist/package
 
-FROM node:24-bookworm-slim
+FROM node:26-bookworm-slim
 # jemalloc returns memory after a flood, which glibc's allocator keeps.
 RUN apt-get update && apt-get install -y --no-install-recommends libjemalloc2 && rm -rf /var/lib/apt/lists/*
 ENV LD_PRELOAD=libjemalloc.so.2 MALLOC_CONF=background_thread:true,dirty_decay_ms:1000

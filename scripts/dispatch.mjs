@@ -33,7 +33,7 @@ For the options of one: npm run ${script} -- <name> --help`
 /** @param {import('./programs.mjs').Program} program */
 async function run({ file, steps = ['server'], nodeFlags = [] }) {
   if (!(await runSteps(ROOT, STEPS, { names: steps }))) process.exit(1)
-  const child = spawn(process.execPath, [...nodeFlags, '--import', 'tsx', file, ...args], {
+  const child = spawn(process.execPath, [...nodeFlags, file, ...args], {
     cwd: ROOT,
     stdio: 'inherit',
   })

@@ -1,4 +1,4 @@
-// Formats the samples of the manual: `node --import tsx scripts/format-samples.mjs [--check] [page...]`.
+// Formats the samples of the manual: `node scripts/format-samples.mjs [--check] [page...]`.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { formatSamples } from './references/samples.ts'

@@ -1,6 +1,8 @@
 #!/usr/bin/env node
 import { RespcastError } from './base/errors.ts'
 
+const OLDEST_NODE = 26
+
 /** A server loads this at its start: by the time it stops, an upgrade may have replaced its files. */
 let fatal: { printFatal(message: string): void } | undefined
 
@@ -21,10 +23,14 @@ async function start(args: readonly string[]): Promise<number> {
 }
 
 // Bun and Deno imitate Node.js, but not its socket internals. This runs before any module that could crash there is loaded.
-const otherRuntime = ['Bun', 'Deno'].find((name) => name in globalThis)
-if (otherRuntime !== undefined) {
+const unsupported =
+  ['Bun', 'Deno'].find((name) => name in globalThis) ??
+  (parseInt(process.versions.node, 10) < OLDEST_NODE
+    ? `Node.js ${process.versions.node}`
+    : undefined)
+if (unsupported !== undefined) {
   process.stderr.write(
-    `respcast: Node.js 20.19 or newer is required; ${otherRuntime} is not supported.\n`,
+    `respcast: Node.js ${OLDEST_NODE} or newer is required; ${unsupported} is not supported.\n`,
   )
   process.exit(1)
 }

@@ -16,7 +16,7 @@ jobs:
   test:
     runs-on: ubuntu-24.04
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --init
     timeout-minutes: 45
     steps:
@@ -42,7 +42,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version: 26
       - run: npm install --global npm@11
       - run: npm ci --ignore-scripts
       - run: npm audit --omit=dev

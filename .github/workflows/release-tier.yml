@@ -29,7 +29,7 @@ jobs:
     runs-on: ubuntu-24.04
     container:
       # The current Rails and Laravel need the Ruby and PHP of Debian 13.
-      image: node:20-${{ matrix.job == 'backends' && 'trixie' || 'bookworm' }}
+      image: node:26-${{ matrix.job == 'backends' && 'trixie' || 'bookworm' }}
       # --init reaps the processes that the tests kill. Buildah and debootstrap have to mount.
       options: --init ${{ matrix.job == 'image' && '--privileged' || '' }}
     timeout-minutes: 45

@@ -18,15 +18,10 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        include:
-          - { jobs: test, node: '20.19' }
-          - { jobs: lint typecheck, node: '24' }
-          - { jobs: integration, node: '24' }
-          - { jobs: fleet, node: '24' }
-          - { jobs: browser, node: '24' }
+        jobs: [test, lint typecheck, integration, fleet, browser]
     runs-on: ubuntu-24.04
     container:
-      image: node:${{ matrix.node }}-bookworm
+      image: node:26-bookworm
       # Reaps the processes that the tests kill.
       options: --init
     timeout-minutes: 45
@@ -45,7 +40,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version: 26
       - run: npm ci
       - run: npm test
       - run: npm run test:integration

@@ -1,5 +1,5 @@
+import { availableParallelism } from 'node:os'
 import { statSync } from 'node:fs'
-import { cpuCount } from './cpu-count.ts'
 import type { Settings } from './settings.ts'
 import type { Config } from './store.ts'
 import { MAX_WORKERS } from './tables/process.ts'
@@ -12,7 +12,9 @@ export function asksForWorkers(settings: Settings): boolean {
 /** The number of gateway processes. */
 export function workerCount(settings: Settings): number {
   const text = settings.text('workers')
-  return text.toLowerCase() === 'auto' ? Math.min(cpuCount(), MAX_WORKERS) : Number(text)
+  return text.toLowerCase() === 'auto'
+    ? Math.min(availableParallelism(), MAX_WORKERS)
+    : Number(text)
 }
 
 /** The admin port of each worker; empty if the admin listener is disabled. */

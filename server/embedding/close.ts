@@ -41,8 +41,7 @@ export function closeWithServer(
   started: Promise<unknown>,
   onError: (error: unknown) => void,
 ): Stop {
-  let release: () => void
-  const released = new Promise<void>((resolve) => (release = resolve))
+  const { promise: released, resolve: release } = Promise.withResolvers<void>()
   app.addHook('onClose', () => released)
   let closing: Promise<void> | undefined
   const stop: Stop = (drained) => {

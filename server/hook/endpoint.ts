@@ -44,7 +44,10 @@ export class HookEndpoint {
     })
     const bytes = read(body, ANSWER_BYTES + 2 * request.length)
     if (statusCode === 200) return parse(await bytes)
-    if (statusCode === 204) return void (await bytes)
+    if (statusCode === 204) {
+      await bytes
+      return undefined
+    }
     throw new StatusError(statusCode, await bytes.then(parse).catch(() => undefined))
   }
 

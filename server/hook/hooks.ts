@@ -80,8 +80,8 @@ export class PublishHooks {
 
   /** Begins the {@link registration}. @returns A function that ends it. With `isOverdue`, later hooks are reported as late. */
   beginRegistration(): (isOverdue?: boolean) => void {
-    let resolve: () => void
-    this.registration = new Promise((settle) => (resolve = settle))
+    const { promise, resolve } = Promise.withResolvers<void>()
+    this.registration = promise
     const end = (isOverdue = false): void => {
       timer.cancel()
       this.#isOverdue = isOverdue

@@ -1,4 +1,4 @@
-// Serves the pages and scripts of the build. @fastify/static would do this, but one of its dependencies needs Node.js 22.
+// Serves the pages and scripts of the build.
 
 import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'

@@ -9,7 +9,6 @@ import { trustOf } from '../base/addresses.ts'
 import { loginBytes } from '../config/issuers.ts'
 import { checkRoutes } from '../config/routes.ts'
 import type { HttpHost } from './http-host.ts'
-import { requestClass } from '../transport/raw-socket.ts'
 import { guardPeers, type ServerTls } from '../transport/tls.ts'
 import { keepTicketKeys } from '../transport/tls-tickets.ts'
 import type { WaitingSockets } from '../transport/waiting-sockets.ts'
@@ -30,9 +29,6 @@ const KEEP_ALIVE_TIMEOUT_MS = 5_000
 const STALL_TIMEOUT_MS = 10_000
 const CHECKING_INTERVAL_MS = 1_000
 const MAX_BODY_BYTES = 65_536
-
-/** Only WebSockets are upgrades. Java's HttpClient and `curl --http2` offer h2c with ordinary requests. */
-const HttpRequest = requestClass(isUpgrade)
 
 /**
  * Makes an HTTP server with this project's limits and headers, and no routes.
@@ -70,7 +66,8 @@ export function createHttpServer(
       (rewriteUrl?.(request) ?? request.url ?? '').replace(/\/(?=\/api\/\w+$)/, ''),
   }
   const http = {
-    IncomingMessage: HttpRequest,
+    // Only WebSockets are upgrades. Java's HttpClient and `curl --http2` offer h2c with ordinary requests (RFC 9110 section 7.8).
+    shouldUpgradeCallback: isUpgrade,
     headersTimeout: HEADERS_TIMEOUT_MS,
     requestTimeout: REQUEST_TIMEOUT_MS,
     connectionsCheckingInterval: CHECKING_INTERVAL_MS,

@@ -67,7 +67,9 @@ export class Metrics {
     const samples = () => this.#read(measurement)
     const config = { name, help, labelNames: [...labels], registers: [this.#registry] }
     if (type === 'summary') {
-      void new ReadSummary({ ...config, percentiles: [] }, samples)
+      this.#registry.registerMetric(
+        new ReadSummary({ ...config, registers: [], percentiles: [] }, samples),
+      )
     } else if (type === 'counter') {
       const metric: Counter = new Counter({
         ...config,

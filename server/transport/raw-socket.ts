@@ -20,15 +20,11 @@
  * @fastify/websocket does, and {@link changeServerOptions} writes `options` of a ws server. Both are in the published types.
  *
  * {@link serverOf} reads `server` of an accepted socket. Fallback: `embed` finds a server at its next request that is no upgrade.
- *
- * {@link requestClass} overrides `upgrade` of a request. It can give way to the `shouldUpgradeCallback` option once Node.js 20 is dropped.
- * {@link filterUpgrades} sets that option on an existing server, or wraps `onIncoming` of its parsers where Node.js lacks the option.
- * Fallback: the `upgrade` listener serves the request.
  */
-import { IncomingMessage, ServerResponse, type Server } from 'node:http'
+import { ServerResponse, type IncomingMessage } from 'node:http'
 import { Socket } from 'node:net'
 import type { Writable } from 'node:stream'
-import { Server as TlsServer, TLSSocket } from 'node:tls'
+import { TLSSocket } from 'node:tls'
 import type { ServerOptions, WebSocket, WebSocketServer } from 'ws'
 
 /** A socket with the property that the declarations of Node.js leave out: the handle that it reads from. */
@@ -68,7 +64,6 @@ const CAN_READ_RAW = ON_READ !== undefined
 interface HttpParser {
   readonly constructor: { readonly kOnHeadersComplete?: number }
   [event: number]: () => number
-  onIncoming?: (request: IncomingMessage & { upgrade: boolean }, keepAlive: boolean) => number
 }
 
 /** A socket of an HTTP server. */
@@ -92,64 +87,6 @@ export function ignoreRequests(socket: Socket & HttpSocket): void {
   socket.once('close', () => {
     parser[event] = handle
   })
-}
-
-/**
- * Returns a class for the `IncomingMessage` option of an HTTP server. A request whose upgrade is not accepted stays an ordinary
- * request (RFC 9110 section 7.8). Node.js would pass it to the `upgrade` listeners, without its body or keep-alive.
- */
-export function requestClass(
-  acceptsUpgrade: (request: IncomingMessage) => boolean,
-): typeof IncomingMessage {
-  return class extends IncomingMessage {
-    // Not a private field: the base constructor already assigns `upgrade`.
-    declare offersUpgrade: boolean | null
-
-    get upgrade(): boolean {
-      return this.offersUpgrade === true && (this.method === 'CONNECT' || acceptsUpgrade(this))
-    }
-
-    set upgrade(value: boolean | null) {
-      this.offersUpgrade = value
-    }
-  }
-}
-
-/**
- * As {@link requestClass}, for a server that an application has created.
- *
- * @param acceptsUpgrade Undefined leaves the decision to the server.
- * @returns A function that undoes this.
- */
-export function filterUpgrades(
-  server: Server & { shouldUpgradeCallback?: (request: IncomingMessage) => boolean },
-  acceptsUpgrade: (request: IncomingMessage) => boolean | undefined,
-): () => void {
-  let accepts: typeof acceptsUpgrade | undefined = acceptsUpgrade
-  const original = server.shouldUpgradeCallback
-  if (original) {
-    const filter = (request: IncomingMessage): boolean =>
-      accepts?.(request) ?? original.call(server, request)
-    server.shouldUpgradeCallback = filter
-    return () => {
-      accepts = undefined
-      if (server.shouldUpgradeCallback === filter) server.shouldUpgradeCallback = original
-    }
-  }
-  const onConnection = ({ parser }: HttpSocket): void => {
-    if (!parser?.onIncoming) return
-    const { onIncoming } = parser
-    parser.onIncoming = (request, keepAlive) => {
-      request.upgrade &&= request.method === 'CONNECT' || accepts?.(request) !== false
-      return onIncoming(request, keepAlive)
-    }
-  }
-  const event: string = server instanceof TlsServer ? 'secureConnection' : 'connection'
-  server.on(event, onConnection)
-  return () => {
-    accepts = undefined
-    server.off(event, onConnection)
-  }
 }
 
 /** Returns the server that has accepted a socket. */

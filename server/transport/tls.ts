@@ -168,7 +168,8 @@ function certificatesOf(path: string, directive: string, mayBeOther: boolean): s
   const found = readPem(path, directive).toString('latin1').match(CERTIFICATE) ?? []
   for (const pem of found) {
     try {
-      void new X509Certificate(pem)
+      // oxlint-disable-next-line no-new -- The constructor validates.
+      new X509Certificate(pem)
     } catch {
       throw unusable(directive, path, 'contains a malformed certificate', 'Use a PEM file.')
     }

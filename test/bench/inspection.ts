@@ -1,7 +1,7 @@
 /**
  * Looks at a server with 100,000 token sessions without sockets, as operators and the console do, while another client sends PING.
  *
- *     node --max-semi-space-size=8 --import tsx test/bench/inspection.ts [sessions]
+ *     node --max-semi-space-size=8 test/bench/inspection.ts [sessions]
  */
 import { connect } from 'node:net'
 import type { Connection } from '../../server/transport/connection.ts'

@@ -1,7 +1,7 @@
 /**
  * Ends 100,000 token sessions without sockets at once, in one of the ways that there are, while another client sends PING.
  *
- *     node --max-semi-space-size=8 --import tsx test/bench/mass-revocation.ts all|channel|role|ceiling|issuer|expiry [sessions]
+ *     node --max-semi-space-size=8 test/bench/mass-revocation.ts all|channel|role|ceiling|issuer|expiry [sessions]
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Connection } from '../../server/transport/connection.ts'

@@ -2,7 +2,7 @@
  * Measures revocation among 100,000 live token sessions, in one process on the real code paths: connections without a socket,
  * tokens that are verified, a log that is on disk.
  *
- *     node --expose-gc --max-semi-space-size=8 --import tsx test/bench/revocation.ts [sessions]
+ *     node --expose-gc --max-semi-space-size=8 test/bench/revocation.ts [sessions]
  *
  * The deploy files cap the young generation at the same size.
  */

@@ -154,7 +154,7 @@ export function startRedis(
 
 /** Starts the program that only answers: what the runtime itself costs. */
 export function startBareNode(port: number): Promise<BenchServer> {
-  const args = ['--import', 'tsx', join(import.meta.dirname, 'bare-node.ts'), String(port)]
+  const args = [join(import.meta.dirname, 'bare-node.ts'), String(port)]
   return start('bare node', process.execPath, args, port, 0, '--version')
 }
 

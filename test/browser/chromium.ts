@@ -1,5 +1,13 @@
+import { once } from 'node:events'
 import { chromium } from 'playwright-core'
-import type { Browser, BrowserContext, BrowserServer, LaunchOptions, Page } from 'playwright-core'
+import type {
+  Browser,
+  BrowserContext,
+  BrowserServer,
+  ConnectOverCDPTransport,
+  LaunchOptions,
+  Page,
+} from 'playwright-core'
 import { afterAll, beforeAll, describe, inject } from 'vitest'
 import { freePort } from '../support/network/free-port.ts'
 import { findChromium, findProgram } from '../support/programs/programs.ts'
@@ -31,12 +39,29 @@ export async function launchSuspendingChromium(): Promise<{
     ignoreDefaultArgs: ['--disable-back-forward-cache'],
   })
   try {
-    const plain = await chromium.connectOverCDP(`http://127.0.0.1:${port}`, { noDefaults: true })
+    const plain = await chromium.connectOverCDP(await withoutFocus(port), { noDefaults: true })
     return { browser, context: plain.contexts()[0] as BrowserContext }
   } catch (error) {
     await browser.close()
     throw error
   }
+}
+
+/** A DevTools connection on which Playwright cannot emulate focus, which would keep every page visible. */
+async function withoutFocus(port: number): Promise<ConnectOverCDPTransport> {
+  const version = await fetch(`http://127.0.0.1:${port}/json/version`)
+  const socket = new WebSocket((await version.json()).webSocketDebuggerUrl)
+  await once(socket, 'open')
+  const transport: ConnectOverCDPTransport = {
+    send(message) {
+      const isFocus = message.method === 'Emulation.setFocusEmulationEnabled'
+      socket.send(JSON.stringify(isFocus ? { ...message, params: { enabled: false } } : message))
+    },
+    close: () => socket.close(),
+  }
+  socket.addEventListener('message', ({ data }) => transport.onmessage?.(JSON.parse(data)))
+  socket.addEventListener('close', () => transport.onclose?.())
+  return transport
 }
 
 /** Starts a Chromium that several processes share. Close it, whatever happens. */

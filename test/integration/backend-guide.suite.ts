@@ -27,7 +27,12 @@ export interface Language {
   readonly printLists: string
 }
 
-const open = { onEnd: (end: () => unknown) => onTestFinished(async () => void (await end())) }
+const open = {
+  onEnd: (end: () => unknown) =>
+    onTestFinished(async () => {
+      await end()
+    }),
+}
 
 /** Runs the block of "Set up" without a shell. */
 function setUpHere(cwd: string, script: string): Promise<unknown> {

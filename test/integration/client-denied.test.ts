@@ -77,7 +77,9 @@ describe.each(PAGE_TRANSPORTS)('pages over %s', (transport) => {
       const seen: string[] = []
       const listen = (name) => client.subscribe(name, (message) => seen.push(message.text()))
       const [kept, left, awaited, replaced] = ['room', 'left', 'awaited', 'again'].map(listen)
-      client.on('state', ({ status }) => void (status === 'online' && listen('again')))
+      client.on('state', ({ status }) => {
+        if (status === 'online') listen('again')
+      })
       return {
         seen,
         left,

@@ -12,7 +12,7 @@ const PROGRAM = `
 
 test('two processes with one pool id get different ports, and can exit', async () => {
   const start = async () => {
-    const args = ['--import', 'tsx', '--input-type=module', '--eval', PROGRAM]
+    const args = ['--input-type=module', '--eval', PROGRAM]
     const child = spawn(process.execPath, args, { cwd: ROOT, stdio: ['pipe', 'pipe', 'inherit'] })
     onTestFinished(() => void child.kill())
     const ports = JSON.parse(String(await once(child.stdout, 'data'))) as number[]

@@ -69,8 +69,8 @@ describe('docs/guides/token-routes.md and permissions.md', () => {
   test('has a program that signs with a private key, whose public half the server has', async () => {
     const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
     const folder = nodeFolder(['mint-es256.ts'], {
-      'accounts-private.pem': privateKey.export({ type: 'pkcs8', format: 'pem' }) as string,
-      'accounts.pem': publicKey.export({ type: 'spki', format: 'pem' }) as string,
+      'accounts-private.pem': privateKey.export({ type: 'pkcs8', format: 'pem' }),
+      'accounts.pem': publicKey.export({ type: 'spki', format: 'pem' }),
     })
     const server = await startMintingServer({
       'jwt-public-key-file': join(folder, 'accounts.pem'),

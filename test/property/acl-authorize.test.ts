@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 
 import { authorize } from '../../server/acl/authorize.ts'
@@ -153,8 +153,8 @@ function judge(
 }
 
 describe('a command', () => {
-  test('is judged as the latest rule about it says, within one selector', () => {
-    fc.assert(
+  test('is judged as the latest rule about it says, within one selector', async () => {
+    await fc.assert(
       fc.property(selectors, fc.array(call, { minLength: 5, maxLength: 5 }), (texts, calls) => {
         const user = build(texts)
         for (const [command = '', ...args] of calls) {
@@ -168,8 +168,8 @@ describe('a command', () => {
     )
   })
 
-  test('that a user may run passes the same user as a ceiling', () => {
-    fc.assert(
+  test('that a user may run passes the same user as a ceiling', async () => {
+    await fc.assert(
       fc.property(selectors, call, (texts, [command = '', ...args]) => {
         const user = build(texts)
         const entry = catalog.lookup(command) as CatalogEntry
@@ -184,10 +184,10 @@ describe('a command', () => {
 })
 
 describe('a pattern that passes a ceiling', () => {
-  test('matches no channel that the ceiling does not allow', () => {
+  test('matches no channel that the ceiling does not allow', async () => {
     const psubscribe = catalog.lookup('psubscribe') as CatalogEntry
     const subscribe = catalog.lookup('subscribe') as CatalogEntry
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(glob, { maxLength: 3 }), glob, name, (rules, pattern, channel) => {
         const ceiling = build([{ commands: ['+@all'], channels: rules }])
         const passes = !checkCeiling(ceiling, psubscribe, ArgumentList.of('psubscribe', pattern))

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 
 import { coverageOf, mayLoseSubscriptions } from '../../server/acl/impact.ts'
@@ -41,8 +41,8 @@ function userWith(rules: readonly (readonly string[])[]): User {
 }
 
 describe('a change of channel rules', () => {
-  test('kills exactly those who held only what they might and now hold what they may not', () => {
-    fc.assert(
+  test('kills exactly those who held only what they might and now hold what they may not', async () => {
+    await fc.assert(
       fc.property(channelRules, channelRules, subscriptions, (had, has, held) => {
         const before = userWith(had)
         const after = userWith(has)
@@ -53,8 +53,8 @@ describe('a change of channel rules', () => {
     )
   })
 
-  test('kills nobody whose subscriptions are covered, and nobody who has none', () => {
-    fc.assert(
+  test('kills nobody whose subscriptions are covered, and nobody who has none', async () => {
+    await fc.assert(
       fc.property(channelRules, channelRules, subscriptions, (had, has, held) => {
         const before = userWith(had)
         const after = userWith(has)
@@ -68,8 +68,8 @@ describe('a change of channel rules', () => {
     )
   })
 
-  test('that only adds rules is pardoned without a look at the clients', () => {
-    fc.assert(
+  test('that only adds rules is pardoned without a look at the clients', async () => {
+    await fc.assert(
       fc.property(channelRules, channelRules, (had, added) => {
         expect(mayLoseSubscriptions(userWith(had), userWith([...had, ...added]))).toBe(false)
       }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 
 import { describeUser } from '../../server/acl/describe.ts'
@@ -87,8 +87,8 @@ function hasStarInKeys(one: User): boolean {
 }
 
 describe('a described user', () => {
-  test('is read back as the same user', () => {
-    fc.assert(
+  test('is read back as the same user', async () => {
+    await fc.assert(
       fc.property(user, (one) => {
         fc.pre(!hasStarInKeys(one) && !one.name.startsWith('role:'))
         const line = describeUser(one)
@@ -104,8 +104,8 @@ describe('a described user', () => {
     )
   })
 
-  test('is described in the same words when it is read back', () => {
-    fc.assert(
+  test('is described in the same words when it is read back', async () => {
+    await fc.assert(
       fc.property(fc.uniqueArray(user, { maxLength: 4, selector: (one) => one.name }), (users) => {
         const text = printAclFile(users)
         const parsed = parseAclFile(catalog, text, 'f', OPTIONS)
@@ -115,8 +115,8 @@ describe('a described user', () => {
     )
   })
 
-  test('may be given to ACL SETUSER as rules', () => {
-    fc.assert(
+  test('may be given to ACL SETUSER as rules', async () => {
+    await fc.assert(
       fc.property(user, (one) => {
         const rules = describeUser(one).slice(`user ${one.name} `.length).split(' ')
         const result = applyRules(catalog, newUser(catalog, one.name, OPTIONS), rules, OPTIONS)
@@ -139,8 +139,8 @@ describe('rules of any bytes', () => {
       .map((parts) => parts.join('')),
   )
 
-  test('are applied or refused as a whole, and never thrown at', () => {
-    fc.assert(
+  test('are applied or refused as a whole, and never thrown at', async () => {
+    await fc.assert(
       fc.property(fc.array(anyRule, { maxLength: 8 }), (rules) => {
         const table = newTable()
         table.setUser('u', ['on', '>p', '&a', '+get', '(+set ~k)'])
@@ -157,9 +157,9 @@ describe('rules of any bytes', () => {
     )
   })
 
-  test('of a file are read or refused as a whole, and never thrown at', () => {
+  test('of a file are read or refused as a whole, and never thrown at', async () => {
     const line = fc.array(anyRule, { maxLength: 5 }).map((rules) => ['user', ...rules].join(' '))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.oneof(byteString, line), { maxLength: 4 }), (lines) => {
         const parsed = parseAclFile(catalog, lines.join('\n'), 'f', OPTIONS)
         if ('users' in parsed) {

@@ -8,7 +8,7 @@ import { connect } from '../../web/client/index.ts'
 import { expectSameAnswers, STRIDES } from './answers/comparison.ts'
 import { COVERING_SEEDS, FEATURES, scriptOf } from './answers/script.ts'
 
-const kit = { ai, Chat, version: 6, ...answers, RespcastChatTransport, connect, respcast }
+const kit = { ai, Chat, version: 7, ...answers, RespcastChatTransport, connect, respcast }
 
 test('the generated answers have every feature', () => {
   const features = COVERING_SEEDS.flatMap((seed) => [...scriptOf(seed).features])

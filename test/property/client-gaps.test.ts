@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { Subscription } from '../../web/client/types.ts'
 import { scaled } from '../support/model/scale.ts'
@@ -181,7 +181,7 @@ describe('Over random histories', () => {
     { timeout: 600_000 },
     async () => {
       await fc.assert(
-        fc.asyncProperty(fc.array(STEP, { maxLength: 20 }), async (steps) => {
+        fc.property(fc.array(STEP, { maxLength: 20 }), async (steps) => {
           const history = new History()
           await history.server.online()
           for (const step of steps) await history.take(step)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { RespcastClient } from '../../web/client/client.ts'
 import { scaled } from '../support/model/scale.ts'
@@ -59,7 +59,7 @@ async function run(client: RespcastClient, { kind, name, data }: Command): Promi
 describe('Whatever a caller passes', () => {
   test('each reply settles the command that it answers', { timeout: 600_000 }, async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.constantFrom('bytes' as const, 'text' as const, 'json' as const),
         fc.array(COMMAND, { minLength: 1, maxLength: 12 }),
         async (codec, commands) => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Fleet, type FleetGateway } from '../support/upstream/control-fleet.ts'
 import { scaled } from '../support/model/scale.ts'
@@ -155,7 +155,7 @@ class History {
 
 test('whatever happens to gateways and upstream, no acknowledged revocation is lost, nobody serves without it, and all agree in the end', async () => {
   await fc.assert(
-    fc.asyncProperty(steps, async (history) => {
+    fc.property(steps, async (history) => {
       const play = new History()
       await play.begin()
       for (const step of history) await play.play(step)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { compileGlob, escapeGlob, readGlob } from '../../shared/base/glob.ts'
 import { validateRolePattern } from '../../server/token/grant/placeholders.ts'
@@ -86,8 +86,8 @@ const anyBytes = fc.string({
 })
 
 describe('a compiled glob', () => {
-  test('agrees with a plain reading of Redis on every pattern and subject', () => {
-    fc.assert(
+  test('agrees with a plain reading of Redis on every pattern and subject', async () => {
+    await fc.assert(
       fc.property(patternText, subjectText, fc.boolean(), (pattern, subject, ignoreCase) => {
         const expected = redisMatches(bytes(pattern), bytes(subject), ignoreCase)
         expect(compileGlob(pattern, { ignoreCase }).matches(subject)).toBe(expected)
@@ -96,8 +96,8 @@ describe('a compiled glob', () => {
     )
   })
 
-  test('has a head that starts every match', () => {
-    fc.assert(
+  test('has a head that starts every match', async () => {
+    await fc.assert(
       fc.property(patternText, subjectText, fc.boolean(), (pattern, subject, ignoreCase) => {
         const glob = compileGlob(pattern, { ignoreCase })
         expect(!glob.matches(subject) || subject.startsWith(glob.literalHead)).toBe(true)
@@ -107,8 +107,8 @@ describe('a compiled glob', () => {
     )
   })
 
-  test('of an escaped text matches that text alone', () => {
-    fc.assert(
+  test('of an escaped text matches that text alone', async () => {
+    await fc.assert(
       fc.property(anyBytes, anyBytes, (text, other) => {
         const glob = compileGlob(escapeGlob(text))
         expect(glob.matches(text)).toBe(true)
@@ -135,8 +135,8 @@ function rebuilt(pattern: string): string {
 }
 
 describe('the tokens of a glob', () => {
-  test('say all that it means: put together again they match the same subjects', () => {
-    fc.assert(
+  test('say all that it means: put together again they match the same subjects', async () => {
+    await fc.assert(
       fc.property(patternText, subjectText, (pattern, subject) => {
         const expected = redisMatches(bytes(pattern), bytes(subject))
         expect(redisMatches(bytes(rebuilt(pattern)), bytes(subject))).toBe(expected)
@@ -149,8 +149,8 @@ describe('the tokens of a glob', () => {
     expect(compileGlob(rebuilt(pattern)).matches(subject)).toBe(matches)
   })
 
-  test('come once for each byte of the pattern, the syntax included', () => {
-    fc.assert(
+  test('come once for each byte of the pattern, the syntax included', async () => {
+    await fc.assert(
       fc.property(patternText, (pattern) => {
         let read = 0
         readGlob(pattern, {
@@ -174,13 +174,15 @@ describe('a placeholder of a role', () => {
   const piece = fc.constantFrom('{sub}', '{sub}', '{{', 'a', '[', '[', ']', '^', '-', '\\', '?')
   const rolePattern = fc.array(piece, { maxLength: 8 }).map((pieces) => pieces.join(''))
 
-  test('is accepted exactly where an escaped value is read as a literal', () => {
-    fc.assert(
+  test('is accepted exactly where an escaped value is read as a literal', async () => {
+    await fc.assert(
       fc.property(rolePattern, (pattern) => {
         const placeholders = pattern.split('{sub}').length - 1
         let literals = 0
         readGlob(pattern.replaceAll('{sub}', escapeGlob('*')).replaceAll('{{', '{'), {
-          literal: (byte) => void (byte === 0x2a && literals++),
+          literal: (byte) => {
+            if (byte === 0x2a) literals++
+          },
           any() {},
           star() {},
           beginClass() {},
@@ -211,10 +213,10 @@ describe('patterns and subjects of many words of state', () => {
   const units = fc.array(unit, { minLength: 20, maxLength: 90 })
   const change = fc.record({ at: fc.nat(60), text: fc.constantFrom('', '', 'a', 'ab') })
 
-  test('get the verdicts of Redis, at the first subject and after a costly one', () => {
+  test('get the verdicts of Redis, at the first subject and after a costly one', async () => {
     const costly = `${'a'.repeat(199)}c`
     let matched = 0
-    fc.assert(
+    await fc.assert(
       fc.property(units, change, (parts, { at, text }) => {
         const pattern = `*${parts.map(([part]) => part).join('')}*`
         const fitting = parts.map(([, match]) => match).join('')
@@ -323,8 +325,8 @@ const part = fc.constantFrom(
 const pattern = fc.array(part, { maxLength: 5 }).map((parts) => parts.join(''))
 
 describe('The overlap of two globs', () => {
-  test('never misses a channel that both match', () => {
-    fc.assert(
+  test('never misses a channel that both match', async () => {
+    await fc.assert(
       fc.property(pattern, pattern, (one, other) => {
         const [a, b] = [compileGlob(one), compileGlob(other)]
         const common = WORDS.find((word) => a.matches(word) && b.matches(word))
@@ -335,8 +337,8 @@ describe('The overlap of two globs', () => {
     )
   })
 
-  test('never misses a subject that a plain reading of Redis matches to both', () => {
-    fc.assert(
+  test('never misses a subject that a plain reading of Redis matches to both', async () => {
+    await fc.assert(
       fc.property(patternText, patternText, subjectText, (one, other, subject) => {
         const [a, b, text] = [bytes(one), bytes(other), bytes(subject)]
         if (redisMatches(a, text) && redisMatches(b, text)) expect(overlaps(one, other)).toBe(true)
@@ -346,12 +348,12 @@ describe('The overlap of two globs', () => {
     )
   })
 
-  test('is exact where there are no classes', () => {
+  test('is exact where there are no classes', async () => {
     const plain = fc.constantFrom('a', 'b', '*', '?')
     // Two such globs that share a word share one of at most eight letters.
     const longWords = words('ab', 8)
     const simple = fc.array(plain, { minLength: 1, maxLength: 4 }).map((parts) => parts.join(''))
-    fc.assert(
+    await fc.assert(
       fc.property(simple, simple, (one, other) => {
         const [a, b] = [compileGlob(one), compileGlob(other)]
         const common = longWords.some((word) => a.matches(word) && b.matches(word))

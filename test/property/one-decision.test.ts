@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { authorize, type Denial } from '../../server/acl/authorize.ts'
 import { ArgumentList } from '../../server/resp/request.ts'
@@ -139,7 +139,7 @@ function roleProblemOf(grants: Readonly<Record<string, string[] | undefined>>): 
 test('the reply, ACL LOG, TOKEN WHY and TOKEN EXPLAIN name one reason for a token session', async () => {
   const seen = new Set<string | undefined>()
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.record({ claims, role: rules, own: ceiling, revoked, commands }),
       async (given) => {
         const core = new TestCore()
@@ -178,8 +178,8 @@ test('the reply, ACL LOG, TOKEN WHY and TOKEN EXPLAIN name one reason for a toke
   expect(seen).toEqual(new Set(['ceiling', 'deny', 'user', undefined]))
 })
 
-test('the reply, ACL LOG and ACL DRYRUN name one reason for a password user', () => {
-  fc.assert(
+test('the reply, ACL LOG and ACL DRYRUN name one reason for a password user', async () => {
+  await fc.assert(
     fc.property(rules, commands, (text, lines) => {
       const core = new TestCore()
       const admin = core.connect()

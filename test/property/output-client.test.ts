@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { CLOSES } from '../../server/client/close.ts'
 import { encodePush } from '../../server/resp/push.ts'
@@ -148,8 +148,8 @@ describe('What a client is sent', () => {
     ['websocket', 1_000_000],
   ] as const)(
     'are whole frames in order, over %s with payloads shared from %d bytes on',
-    (transport, shareBytes) => {
-      fc.assert(
+    async (transport, shareBytes) => {
+      await fc.assert(
         fc.property(
           fc.array(step, { minLength: 3, maxLength: 25 }),
           ending,

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { OutputQueue } from '../../server/delivery/output-queue.ts'
 import { Segment, payloadOf, type ShareHolder } from '../../server/delivery/segment.ts'
@@ -141,8 +141,8 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 )
 
 describe('An output queue', () => {
-  test('gives out what was put in, in order and in whole frames', () => {
-    fc.assert(
+  test('gives out what was put in, in order and in whole frames', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         const bench = new Bench()
         for (const run of steps) {
@@ -157,8 +157,8 @@ describe('An output queue', () => {
     )
   })
 
-  test('has nothing to give out once it was cleared', () => {
-    fc.assert(
+  test('has nothing to give out once it was cleared', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 10 }), (steps) => {
         const bench = new Bench()
         for (const run of steps) run(bench)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { RequestParser } from '../../server/resp/request-parser.ts'
 import { parseRequests, TCP_LIMITS } from '../support/core/parse-requests.ts'
@@ -59,8 +59,8 @@ function cut(bytes: Buffer, places: readonly number[]): Buffer[] {
 }
 
 describe('A pipeline of requests', () => {
-  test('is the same however it is cut', () => {
-    fc.assert(
+  test('is the same however it is cut', async () => {
+    await fc.assert(
       fc.property(pipeline, fc.array(fc.nat(), { maxLength: 20 }), (pieces, places) => {
         const stream = Buffer.from(pieces.map(({ bytes }) => bytes).join(''), 'latin1')
         const requests = pieces.flatMap(({ request }) => (request ? [request] : []))
@@ -70,8 +70,8 @@ describe('A pipeline of requests', () => {
     )
   })
 
-  test('is the same byte by byte', () => {
-    fc.assert(
+  test('is the same byte by byte', async () => {
+    await fc.assert(
       fc.property(pipeline, (pieces) => {
         const stream = Buffer.from(pieces.map(({ bytes }) => bytes).join(''), 'latin1')
         const requests = pieces.flatMap(({ request }) => (request ? [request] : []))
@@ -83,8 +83,8 @@ describe('A pipeline of requests', () => {
     )
   })
 
-  test('may be fed ahead of being parsed', () => {
-    fc.assert(
+  test('may be fed ahead of being parsed', async () => {
+    await fc.assert(
       fc.property(pipeline, fc.array(fc.nat(), { maxLength: 10 }), (pieces, places) => {
         const stream = Buffer.from(pieces.map(({ bytes }) => bytes).join(''), 'latin1')
         const parser = new RequestParser(TCP_LIMITS)
@@ -104,8 +104,8 @@ describe('A pipeline of requests', () => {
 })
 
 describe('A request that is still executed when its chunk is overwritten', () => {
-  test('keeps its arguments, and what comes after it is parsed as it came', () => {
-    fc.assert(
+  test('keeps its arguments, and what comes after it is parsed as it came', async () => {
+    await fc.assert(
       fc.property(
         pipeline,
         fc.array(fc.nat(), { maxLength: 10 }),
@@ -160,8 +160,8 @@ describe('Any bytes at all', () => {
     arbitrary: fc.constantFrom(...lines, long, `$101\r\n${'y'.repeat(101)}\r\n`),
   })
 
-  test('give the same requests and the same error however they are cut', () => {
-    fc.assert(
+  test('give the same requests and the same error however they are cut', async () => {
+    await fc.assert(
       fc.property(
         fc.array(noise, { maxLength: 12 }),
         fc.array(fc.nat(), { maxLength: 8 }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { CLOSES } from '../../server/client/close.ts'
 import { compileGlob } from '../../shared/base/glob.ts'
@@ -301,8 +301,8 @@ describe('Pub/Sub', () => {
     ['payloads are shared from 1 byte on', 1],
     ['payloads are shared from 200 bytes on', 200],
     ['nothing is shared', 1_000_000],
-  ])('does what a naive model does, byte for byte, where %s', (_name, shareBytes) => {
-    fc.assert(
+  ])('does what a naive model does, byte for byte, where %s', async (_name, shareBytes) => {
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 5, maxLength: 60 }), (steps) => {
         const bench = new Bench(shareBytes, 2)
         for (const run of steps) run(bench)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { utf8Bytes, utf8Length } from '../../shared/base/bytes.ts'
 import { encodeCommand } from '../../shared/protocol/resp/command.ts'
@@ -81,8 +81,8 @@ function outcome(chunks: readonly Uint8Array[]): unknown[] {
 }
 
 describe('RESP', () => {
-  test('values survive being written, cut anywhere, and read', () => {
-    fc.assert(
+  test('values survive being written, cut anywhere, and read', async () => {
+    await fc.assert(
       fc.property(
         fc.array(topLevel, { maxLength: 4 }),
         fc.array(fc.nat(), { maxLength: 12 }),
@@ -102,8 +102,8 @@ describe('RESP', () => {
     )
   })
 
-  test('a command is read back as the bytes of its arguments', () => {
-    fc.assert(
+  test('a command is read back as the bytes of its arguments', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.oneof(fc.string({ unit: 'binary' }), bulk), { minLength: 1 }),
         (args) => {
@@ -118,7 +118,7 @@ describe('RESP', () => {
     )
   })
 
-  test('bytes of any kind give values or a coded error, the same for every cut', () => {
+  test('bytes of any kind give values or a coded error, the same for every cut', async () => {
     const noise = fc.array(
       fc.constantFrom(
         '*',
@@ -144,7 +144,7 @@ describe('RESP', () => {
       ),
       { maxLength: 24 },
     )
-    fc.assert(
+    await fc.assert(
       fc.property(noise, fc.array(fc.nat(), { maxLength: 12 }), (pieces, places) => {
         const stream = Uint8Array.from(Buffer.from(pieces.join(''), 'latin1'))
         expect(outcome(cut(stream, places))).toEqual(outcome([stream]))
@@ -153,11 +153,11 @@ describe('RESP', () => {
     )
   })
 
-  test('the UTF-8 length of a text is that of its bytes', () => {
+  test('the UTF-8 length of a text is that of its bytes', async () => {
     const units = fc.string({
       unit: fc.integer({ min: 0, max: 0xffff }).map((unit) => String.fromCharCode(unit)),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(units, (text) => {
         expect(utf8Length(text)).toBe(utf8Bytes(text).length)
       }),

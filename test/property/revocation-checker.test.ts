@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { Client } from '../../server/client/client.ts'
 import { Registry } from '../../server/pubsub/registry.ts'
@@ -159,7 +159,7 @@ const begin: Step = async (checker) => {
   }
 }
 
-const guarantee = fc.asyncProperty(
+const guarantee = fc.property(
   fc.constantFrom<'close' | 'unsubscribe'>('close', 'unsubscribe'),
   fc.array(step, { minLength: 10, maxLength: 60 }),
   async (mode, steps) => {
@@ -334,8 +334,8 @@ describe('The checker notices it where', () => {
   test.each(BROKEN)('%s', async (_what, take) => {
     const restore = take()
     try {
-      const result = await fc.check(guarantee, { numRuns: 1_000, endOnFailure: true })
-      expect(result.failed).toBe(true)
+      const run = fc.assert(guarantee, { numRuns: 1_000, endOnFailure: true })
+      await expect(run).rejects.toThrow('Property failed')
     } finally {
       restore()
     }

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { OutputQueue } from '../../server/delivery/output-queue.ts'
 import { payloadOf, Segment } from '../../server/delivery/segment.ts'
@@ -120,8 +120,8 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 )
 
 describe('Dropping messages out of an output queue', () => {
-  test('takes whole frames of the channels named, and leaves the rest in order', () => {
-    fc.assert(
+  test('takes whole frames of the channels named, and leaves the rest in order', async () => {
+    await fc.assert(
       fc.property(fc.boolean(), fc.array(step, { maxLength: 40 }), (hands, steps) => {
         const bench = new Bench(hands)
         for (const run of steps) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { reaches, steps } from '../support/model/naive-pattern.ts'
 import { scaled } from '../support/model/scale.ts'
@@ -42,10 +42,10 @@ const channelRules = (patterns: readonly string[]): string =>
     ...(patterns.includes('*') ? ['allchannels'] : patterns.map((text) => `&${text}`)),
   ].join(' ')
 
-test('a change of rules closes exactly the connections with a subscription that is no longer covered', () => {
+test('a change of rules closes exactly the connections with a subscription that is no longer covered', async () => {
   let closed = 0
   let pardoned = 0
-  fc.assert(
+  await fc.assert(
     fc.property(rules, fc.array(held, { minLength: 1, maxLength: 4 }), (after, holders) => {
       const core = new TestCore()
       core.setUser('u', 'on nopass +@all allchannels')

@@ -1,7 +1,7 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 
-test('properties get the same inputs in every run', ({ skip }) => {
+test('properties get the same inputs in every run', async ({ skip }) => {
   skip(process.env['RESPCAST_PROPERTY_SEED'] === 'random', 'the seed is random')
-  expect(fc.sample(fc.integer(), 20)).toEqual(fc.sample(fc.integer(), 20))
+  expect(await fc.sample(fc.integer(), 20)).toEqual(await fc.sample(fc.integer(), 20))
 })

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { IDS_PER_NODE } from '../../shared/base/id.ts'
 import { asciiJson } from '../../server/base/ascii-json.ts'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { KeptRegister, Position } from '../../server/control/journal.ts'
 import { Ledger } from '../../server/control/ledger/ledger.ts'
@@ -104,7 +104,7 @@ async function deliver(parts: readonly SharedPart[], order: readonly Register[],
 
 test('users and revocations are the same at all gateways, in whatever order the edits come, and however often', async () => {
   await fc.assert(
-    fc.asyncProperty(deliveries, async ({ all, orders }) => {
+    fc.property(deliveries, async ({ all, orders }) => {
       const states: unknown[] = []
       for (const [order, size] of orders) {
         const core = new TestCore()
@@ -141,57 +141,53 @@ test('users and revocations are the same at all gateways, in whatever order the 
 
 test('what was applied is found again after any number of restarts, and each file can be read alone', async () => {
   await fc.assert(
-    fc.asyncProperty(
-      registers,
-      fc.array(fc.boolean(), { maxLength: 14 }),
-      async (all, restarts) => {
-        const path = join(folderWith(), 'token.log')
-        const ledger = new Ledger()
-        const known = new Map<string, Register>()
-        const open = async () => {
-          const table = new RevocationTable({
-            scheduler: testScheduler(),
-            clock: new FakeClock(),
-            path,
-            nodeNumber: () => 3,
-          })
-          await table.open(true)
-          return table
-        }
-        let table = await open()
-        let position: Position | undefined
-        for (const [at, register] of all.entries()) {
-          if (ledger.take(register)) {
-            const { key, value } = register
-            const id = Number(splitKey(key)[1])
-            if (key.startsWith('r:')) {
-              if (value === undefined) table.lift(id)
-              else table.adopt(record(id - NODE))
-            }
-            known.set(key, register)
-            position = { id: `${at}-1`, uuid: register.uuid, epoch: 'e' }
-            expect(await table.journal.append([register], position)).toBe(true)
+    fc.property(registers, fc.array(fc.boolean(), { maxLength: 14 }), async (all, restarts) => {
+      const path = join(folderWith(), 'token.log')
+      const ledger = new Ledger()
+      const known = new Map<string, Register>()
+      const open = async () => {
+        const table = new RevocationTable({
+          scheduler: testScheduler(),
+          clock: new FakeClock(),
+          path,
+          nodeNumber: () => 3,
+        })
+        await table.open(true)
+        return table
+      }
+      let table = await open()
+      let position: Position | undefined
+      for (const [at, register] of all.entries()) {
+        if (ledger.take(register)) {
+          const { key, value } = register
+          const id = Number(splitKey(key)[1])
+          if (key.startsWith('r:')) {
+            if (value === undefined) table.lift(id)
+            else table.adopt(record(id - NODE))
           }
-          if (restarts[at] === true) {
-            await table.close()
-            table = await open()
-          }
+          known.set(key, register)
+          position = { id: `${at}-1`, uuid: register.uuid, epoch: 'e' }
+          expect(await table.journal.append([register], position)).toBe(true)
         }
-        await table.close()
-        table = await open()
-        const { kept } = table.journal
-        expect(kept.position).toEqual(position)
-        const byKey = (one: KeptRegister, other: KeptRegister) => (one.key < other.key ? -1 : 1)
-        expect(kept.registers.toSorted(byKey)).toEqual(
-          [...known.values()].map(keptOf).toSorted(byKey),
-        )
-        const inForce = [...known.values()].flatMap(({ key, value }) =>
-          key.startsWith('r:') && value !== undefined ? [value] : [],
-        )
-        expect([...table.list()].map(asciiJson).toSorted()).toEqual(inForce.toSorted())
-        await table.close()
-      },
-    ),
+        if (restarts[at] === true) {
+          await table.close()
+          table = await open()
+        }
+      }
+      await table.close()
+      table = await open()
+      const { kept } = table.journal
+      expect(kept.position).toEqual(position)
+      const byKey = (one: KeptRegister, other: KeptRegister) => (one.key < other.key ? -1 : 1)
+      expect(kept.registers.toSorted(byKey)).toEqual(
+        [...known.values()].map(keptOf).toSorted(byKey),
+      )
+      const inForce = [...known.values()].flatMap(({ key, value }) =>
+        key.startsWith('r:') && value !== undefined ? [value] : [],
+      )
+      expect([...table.list()].map(asciiJson).toSorted()).toEqual(inForce.toSorted())
+      await table.close()
+    }),
     { numRuns: scaled(10) },
   )
 })

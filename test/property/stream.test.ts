@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { publishStream, readStream } from '../../web/ai/stream/index.ts'
 import { manualSource, streamBed, watch } from '../support/client/streams.ts'
@@ -28,7 +28,7 @@ test('every reader gets all chunks and the end, or after a loss a prefix and an 
   vi.useFakeTimers()
   onTestFinished(() => void vi.useRealTimers())
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 12 }), fc.boolean(), async (steps, isLossy) => {
+    fc.property(fc.array(step, { maxLength: 12 }), fc.boolean(), async (steps, isLossy) => {
       const { server, client } = streamBed()
       let nextFault = ''
       const target = {

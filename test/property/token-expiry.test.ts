@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { ExpiryWheel } from '../../server/token/session/expiry.ts'
 import type { ExpiryEntry } from '../../server/token/session/expiry.ts'
@@ -35,8 +35,8 @@ const step = fc.oneof(
 )
 
 describe('whatever the clock does and whoever comes and goes', () => {
-  test('calls come in order, once, never early, at most a tick late, and never after removal', () => {
-    fc.assert(
+  test('calls come in order, once, never early, at most a tick late, and never after removal', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (script) => {
         const clock = new FakeClock()
         const wheel = new ExpiryWheel(clock, testScheduler(clock))

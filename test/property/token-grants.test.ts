@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { readGrants, type ClaimedGrant } from '../../shared/token/claims.ts'
 import { TokenFault } from '../../shared/token/fault.ts'
@@ -80,9 +80,9 @@ function compiler(roleRules = '', separators = ':'): GrantCompiler {
 }
 
 describe('no channel outside the intended set becomes reachable', () => {
-  test('by whatever stands in the lists of a token', () => {
+  test('by whatever stands in the lists of a token', async () => {
     const grants = compiler()
-    fc.assert(
+    await fc.assert(
       fc.property(claim, (claims) => {
         const body = { respcast: claims }
         let claimed
@@ -122,7 +122,7 @@ describe('no channel outside the intended set becomes reachable', () => {
     )
   })
 
-  test('by whatever values fill the placeholders of a role', () => {
+  test('by whatever values fill the placeholders of a role', async () => {
     const value = fc.string({
       unit: fc.constantFrom('a', 'b', '*', '[', '\\', '?', ':'),
       maxLength: 2,
@@ -141,7 +141,7 @@ describe('no channel outside the intended set becomes reachable', () => {
       ['[ab]{sub}', ({ sub }) => [(byte) => 'ab'.includes(byte), ...lit(sub)]],
     ]
     const lit = (text: string): Step[] => text.split('').map(literal)
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...roles), value, body, ([text, meaning], sub, claims) => {
         fc.pre(sub !== '')
         const grants = compiler(`+subscribe &${text}`)
@@ -167,13 +167,13 @@ describe('no channel outside the intended set becomes reachable', () => {
     )
   })
 
-  test('by whatever pattern SETUSER lets into a role: a value is always literal there', () => {
+  test('by whatever pattern SETUSER lets into a role: a value is always literal there', async () => {
     const text = fc.string({
       unit: fc.constantFrom('a', '*', '?', '[', ']', '^', '-', '\\', '{{', '}}', '[a-]', '{sub}'),
       maxLength: 8,
     })
     let placed = 0
-    fc.assert(
+    await fc.assert(
       fc.property(
         text,
         fc.constantFrom('*', 'b', '?', '[a', '\\', 'a-', ']', '^'),
@@ -206,7 +206,7 @@ describe('a token that was changed on its way', () => {
     const { authenticator } = testAuthenticator()
     const good = token(payload({ respcast: { channels: ['a'] } }), { kid: 'k' })
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.nat(good.length - 1),
         fc.constantFrom(...'AQgw-_.=+/ {}"\0\n\xff'.split('')),
         async (at, byte) => {
@@ -225,7 +225,7 @@ describe('a token that was changed on its way', () => {
   test('or is no token at all, is refused and never throws', async () => {
     const { authenticator } = testAuthenticator()
     await fc.assert(
-      fc.asyncProperty(fc.string({ unit: 'binary', maxLength: 60 }), async (text) => {
+      fc.property(fc.string({ unit: 'binary', maxLength: 60 }), async (text) => {
         expect(await authenticator.authenticate(text)).toHaveProperty(
           'refused.reply',
           'WRONGPASS invalid token',
@@ -240,7 +240,7 @@ describe('a token that was changed on its way', () => {
     const name = fc.constantFrom('sub', 'exp', 'iat', 'nbf', 'aud', 'iss', 'jti')
     const json = fc.json({ maxDepth: 3 })
     await fc.assert(
-      fc.asyncProperty(name, json, json, async (changed, value, claims) => {
+      fc.property(name, json, json, async (changed, value, claims) => {
         const text = JSON.stringify({
           ...payload({ respcast: JSON.parse(claims) as unknown }),
           [changed]: JSON.parse(value) as unknown,

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { scaled } from '../support/model/scale.ts'
 import { command, TestCore, type TestClient } from '../support/core/test-core.ts'
@@ -67,8 +67,8 @@ function writeCut(client: TestClient, bytes: Buffer, cuts: readonly number[]): v
 describe('Pipelines and transactions, cut anywhere', () => {
   test.each(['tcp', 'websocket'] as const)(
     'are answered alike and in the same order under any budget of a turn (%s)',
-    (transport) => {
-      fc.assert(
+    async (transport) => {
+      await fc.assert(
         fc.property(
           fc.array(piece, { maxLength: 6 }),
           fc.integer({ min: 1, max: 12 }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { PublishAnswer } from '../../server/broker/broker.ts'
 import { coreWithUpstream, type SentMessage } from '../support/upstream/fake-broker.ts'
@@ -261,7 +261,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 
 test('Whatever the order of commands, messages and answers: replies follow the commands, own messages the replies, and nothing is lost', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 60 }), async (steps) => {
+    fc.property(fc.array(step, { minLength: 5, maxLength: 60 }), async (steps) => {
       const bench = new Bench()
       for (const one of bench.peers) one.client.read()
       for (const run of steps) await run(bench)

@@ -15,7 +15,7 @@ run_jobs "$@"`
 
 function repository() {
   const cwd = folderWith({ release: JOBS })
-  for (const path of ['.ci', 'package.json', 'deploy/Dockerfile'])
+  for (const path of ['.ci', 'package.json'])
     cpSync(join(ROOT, path), join(cwd, path), { recursive: true })
   mkdirSync(join(cwd, 'node_modules'))
   writeFileSync(join(cwd, 'node_modules/.package-lock.json'), '')

@@ -33,9 +33,9 @@ test.each(readdirSync(WORKFLOWS))('%s passes actionlint', (name) => {
 })
 
 test('a pull request runs every job of .ci/run', () => {
-  const { include } = readWorkflow(join(WORKFLOWS, 'test.yml')).jobs.linux.strategy.matrix
+  const { jobs } = readWorkflow(join(WORKFLOWS, 'test.yml')).jobs.linux.strategy.matrix
   const listed = execFileSync(join(ROOT, '.ci/run'), ['--list'], { encoding: 'utf8' })
-  expect(include.flatMap(({ jobs }) => jobs.split(' '))).toEqual(listed.trim().split('\n'))
+  expect(jobs.flatMap((names) => names.split(' '))).toEqual(listed.trim().split('\n'))
 })
 
 describe('the workflow that publishes', () => {

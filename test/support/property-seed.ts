@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 // One seed for every fast-check property, so that a commit always gives the same result.
 const asked = process.env['RESPCAST_PROPERTY_SEED'] ?? '1'

@@ -30,7 +30,7 @@ export interface ReconnectOptions {
   readonly maxAttempts?: number
 }
 
-/** The part of a WebSocket that the client uses. Browsers have it, Node.js from version 22 on, and the package `ws`. */
+/** The part of a WebSocket that the client uses. Browsers, Node.js and the package `ws` have it. */
 export interface WebSocketLike {
   binaryType: string
   send(bytes: Uint8Array<ArrayBuffer>): void
@@ -106,7 +106,7 @@ export interface CommonOptions {
   readonly debug?: boolean | ((line: string) => void)
   /** Closes the client when it is aborted. */
   readonly signal?: AbortSignal
-  /** Default: the global one. Node.js 20 has none: pass that of the package `ws`. */
+  /** Default: the global one. */
   readonly WebSocket?: WebSocketConstructor
   readonly reconnect?: ReconnectOptions
   /**

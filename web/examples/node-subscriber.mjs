@@ -1,6 +1,5 @@
 // Prints what is published to some channels: `TOKEN=... node node-subscriber.mjs ws://localhost:8080/ws news room:7`
 import { connect, SignedOutError } from 'respcast/client'
-import { WebSocket } from 'ws'
 
 const [url = 'ws://localhost:8080/ws', ...channels] = process.argv.slice(2)
 const stop = new AbortController()
@@ -12,7 +11,6 @@ const client = connect(url, {
   token: () => process.env.TOKEN ?? Promise.reject(new SignedOutError('Set TOKEN')),
   codec: 'text',
   signal: stop.signal,
-  WebSocket,
 })
 client.on('state', ({ status, cause }) => console.error(status, cause?.name ?? ''))
 client.on('gap', ({ spanMs }) =>

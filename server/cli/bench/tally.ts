@@ -74,7 +74,10 @@ export class Tally {
   deliver(client: number, message: number, nowMs: number): void {
     // Not one of this run's measured messages.
     if (!(message < this.sent)) return
-    if (message <= (this.#lastOfClient[client] as number)) return void this.outOfOrder++
+    if (message <= (this.#lastOfClient[client] as number)) {
+      this.outOfOrder++
+      return
+    }
     this.#lastOfClient[client] = message
     this.lastDeliveryMs = nowMs
     this.latency.record(this.#ageNs(message, nowMs))

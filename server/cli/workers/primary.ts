@@ -102,7 +102,9 @@ function fork(assignment: Assignment, { onMessage, onExit }: WorkerEvents): Work
   return {
     pid: worker.process.pid,
     send: (message) => void worker.send(message),
-    resume: () => void (process.platform !== 'win32' && worker.process.kill('SIGCONT')),
+    resume: () => {
+      if (process.platform !== 'win32') worker.process.kill('SIGCONT')
+    },
     kill: () => void worker.process.kill('SIGKILL'),
   }
 }

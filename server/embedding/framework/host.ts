@@ -221,7 +221,10 @@ export class Host {
     if (this.#isRetired || !(server.listening || instance?.isClosing))
       return answerUnavailable(event)
     const [name, ...args] = event
-    if (instance?.running) return void (instance.group.emit(name, ...args) || pass())
+    if (instance?.running) {
+      if (!instance.group.emit(name, ...args)) pass()
+      return
+    }
     this.#use().started.then(
       () => this.#serve(server, event, pass),
       () => answerUnavailable(event),

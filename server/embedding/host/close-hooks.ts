@@ -11,7 +11,9 @@ subscribe('fastify.initialization', (message) => {
   const { fastify } = message as { readonly fastify: FastifyInstance }
   const hooks: CloseHook[] = []
   lastHooks.set(fastify, hooks)
-  fastify.addHook('onClose', async () => void (await Promise.all(hooks.map((hook) => hook()))))
+  fastify.addHook('onClose', async () => {
+    await Promise.all(hooks.map((hook) => hook()))
+  })
 })
 
 /** Adds a hook that runs after every `onClose` hook. If the application was created before this module was loaded, it is an ordinary one. */

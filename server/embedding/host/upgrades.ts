@@ -1,10 +1,9 @@
-import type { IncomingMessage, RequestListener, Server } from 'node:http'
+import type { IncomingMessage, RequestListener, Server, ServerOptions } from 'node:http'
 import type { Socket } from 'node:net'
 import { posix } from 'node:path'
-import { TLSSocket } from 'node:tls'
 import type { FastifyInstance } from 'fastify'
 import { RESP3_SUBPROTOCOL } from '../../../shared/protocol/subprotocol.ts'
-import { attachResponse, filterUpgrades, responseOn } from '../../transport/raw-socket.ts'
+import { attachResponse, responseOn } from '../../transport/raw-socket.ts'
 import { rejectIfPipelined } from '../../http/pipelines.ts'
 import { isUpgrade } from '../../http/websocket/endpoint.ts'
 
@@ -144,8 +143,7 @@ export class UpgradeRouter {
       if (isHandled) return
       if (isWebSocket(request)) this.#route(request, socket)
       // These passed no filter, as on the second server that Fastify opens for `localhost`.
-      else if (!request.complete || request.readableLength > 0) this.#routeWithBody(request)
-      else this.#serveWithoutUpgrade(request, socket, head)
+      else this.#routeWithBody(request)
     })
   }
 
@@ -163,7 +161,7 @@ export class UpgradeRouter {
     this.#dispatch(request, response)
   }
 
-  /** Node.js 26 parses the body of an upgrade request, so the request can be routed as it is. */
+  /** Node.js parses the body of an upgrade request, so the request can be routed as it is. */
   #routeWithBody(request: IncomingMessage): void {
     // The event's socket may be a wrapper for the bytes after the body.
     const { socket, headers } = request
@@ -172,20 +170,26 @@ export class UpgradeRouter {
       socket.write('HTTP/1.1 100 Continue\r\n\r\n')
     this.#route(request, socket)
   }
+}
 
-  /**
-   * Without an `upgrade` listener Node.js serves a request that offers another protocol, such as h2c, like any other. With one it
-   * does not parse the body. So the request goes back to the server, as the last one of its connection and without the offer.
-   */
-  #serveWithoutUpgrade(request: IncomingMessage, socket: Socket, head: Buffer): void {
-    const { method, url, httpVersion, rawHeaders } = request
-    const lines = [`${method} ${url} HTTP/${httpVersion}`, 'Connection: close']
-    for (let at = 0; at < rawHeaders.length; at += 2) {
-      const name = rawHeaders[at] ?? ''
-      if (!/^(proxy-)?connection$/i.test(name)) lines.push(`${name}: ${rawHeaders[at + 1]}`)
-    }
-    socket.unshift(Buffer.concat([Buffer.from(`${lines.join('\r\n')}\r\n\r\n`, 'latin1'), head]))
-    this.#server.emit(socket instanceof TLSSocket ? 'secureConnection' : 'connection', socket)
+/**
+ * Decides which requests of an application's server are upgrades. The others stay ordinary requests, with their keep-alive.
+ *
+ * @param acceptsUpgrade Undefined leaves the decision to the server.
+ * @returns A function that undoes this.
+ */
+function filterUpgrades(
+  server: Server & Pick<ServerOptions, 'shouldUpgradeCallback'>,
+  acceptsUpgrade: (request: IncomingMessage) => boolean | undefined,
+): () => void {
+  let accepts: typeof acceptsUpgrade | undefined = acceptsUpgrade
+  const original = server.shouldUpgradeCallback
+  const filter = (request: IncomingMessage): boolean =>
+    accepts?.(request) ?? original?.call(server, request) ?? true
+  server.shouldUpgradeCallback = filter
+  return () => {
+    accepts = undefined
+    if (server.shouldUpgradeCallback === filter) server.shouldUpgradeCallback = original
   }
 }
 

@@ -24,6 +24,8 @@ export function readerOf(source: StreamSource): SourceReader {
     throw new TypeError('chunks must be an iterable, an async iterable or a ReadableStream')
   return {
     read: () => Promise.resolve(iterator.next()),
-    cancel: async () => void (await iterator.return?.()),
+    cancel: async () => {
+      await iterator.return?.()
+    },
   }
 }

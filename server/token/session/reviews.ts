@@ -49,8 +49,7 @@ export class Reviews {
 
   /** @returns The number of sessions that it hit, once this review and all before it are over. */
   begin(targets: Review['targets'], judge: Judge): Eventually<number> {
-    let resolve: Review['resolve'] = () => {}
-    const over = new Promise<number>((settle) => (resolve = settle))
+    const { promise: over, resolve } = Promise.withResolvers<number>()
     const review: Review = { number: ++this.#begun, targets, judge, cut: [], hit: 0, over, resolve }
     if (this.#pending.push(review) === 1) this.#run(review)
     return this.isUnderWay ? over : review.hit

@@ -258,7 +258,8 @@ function readCertificates(file: KeyFile): string {
   const pem = normalizePem(readKeyFile(file)).toString('latin1')
   try {
     // TLS ignores text that is not a certificate, and would then trust no server.
-    void new X509Certificate(pem)
+    // oxlint-disable-next-line no-new -- The constructor validates.
+    new X509Certificate(pem)
   } catch {
     throw unusable(file, 'does not contain a PEM certificate')
   }

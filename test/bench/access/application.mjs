@@ -74,7 +74,9 @@ function count(request, response, next) {
 app.post('/token', count, respcast.tokenRoute({ user: (request) => request.query.user }))
 
 const commands = {
-  delay: async (seconds) => void (await admin.query('UPDATE delay SET seconds = $1', [seconds])),
+  delay: async (seconds) => {
+    await admin.query('UPDATE delay SET seconds = $1', [seconds])
+  },
   serviceDelay: (seconds) => void (serviceMs = seconds * 1000),
   recheck: (users) => Promise.all(users.map((user) => respcast.recheck(user))),
   reset() {

@@ -62,15 +62,23 @@ export async function runDrops(product: Product, profile: DropProfile): Promise<
     const seen = new Uint8Array(messages)
     return {
       message(payload) {
-        if (payload === PRIMER) return void counts.primed++
+        if (payload === PRIMER) {
+          counts.primed++
+          return
+        }
         const number = Number.parseInt(payload, 10)
-        if (seen[number] === 1) return void counts.duplicates++
+        if (seen[number] === 1) {
+          counts.duplicates++
+          return
+        }
         const sentMs = publishedMs[number]
         if (sentMs === undefined) throw new Error(`unexpected payload: ${payload}`)
         seen[number] = 1
         delaysMs[counts.delivered++] = performance.now() - sentMs
       },
-      gap: () => void counts.gaps++,
+      gap: () => {
+        counts.gaps++
+      },
     }
   }
   const publishAll = async (startMs: number): Promise<void> => {

@@ -1,6 +1,6 @@
 /**
  * Cuts the line of a browser in silence, and prints how long the server takes to find out. As root, after `npm run build`:
- * `node --import tsx test/bench/measure/blackhole.ts [--interval 25 --timeout 10]`.
+ * `node test/bench/measure/blackhole.ts [--interval 25 --timeout 10]`.
  *
  * Two network namespaces with a cable between them: its end at the browser is pulled, so that nobody is told anything. The server is
  * watched through a Unix socket, which is in no network.

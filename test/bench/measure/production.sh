@@ -22,6 +22,11 @@ container() {
   systemd-nspawn --quiet --register=no --keep-unit --link-journal=no --console=pipe --directory "$root" "$@" </dev/null
 }
 
+# The guide expects Node.js and npm. Debian's are too old, so the system gets those of this machine.
+install "$(node -p process.execPath)" "$root/usr/bin/node"
+cp -a "$(dirname "$(realpath "$(type -P npm)")")/.." "$root/opt/npm"
+ln -sf /opt/npm/bin/npm-cli.js "$root/usr/bin/npm"
+
 package=$(npm pack --silent --ignore-scripts --pack-destination "$root/root")
 blocks 'sh install' | sed "/^npm install/s# [^ ]*\.tgz\$# /root/$package#" >"$root/root/install.sh"
 { blocks 'sh ' 'install|restart'; echo 'echo "steps 2 to 5: $SECONDS s"; SECONDS=0'; blocks 'sh restart'; echo 'echo "step 6: $SECONDS s"'; } >"$root/root/steps.sh"

@@ -51,8 +51,6 @@ export class Pinger {
   ): Promise<Pinger> {
     const [program, ...args] = seats.probe([
       process.execPath,
-      '--import',
-      'tsx',
       join(import.meta.dirname, 'pinger.ts'),
       JSON.stringify(task),
     ])

@@ -256,8 +256,6 @@ async function startHostile(
   )
   const [program, ...args] = seats.others([
     process.execPath,
-    '--import',
-    'tsx',
     join(import.meta.dirname, 'hostile.ts'),
     JSON.stringify({ target, tokens, seed, only }),
   ])

@@ -242,7 +242,9 @@ describe('Workers', () => {
     group.run.child.kill('SIGTERM')
     await waitUntil('both drain', () => group.logged('draining').length === 2)
     process.kill(pid, 'SIGSTOP')
-    onTestFinished(() => void (group.run.child.exitCode === null && process.kill(pid, 'SIGKILL')))
+    onTestFinished(() => {
+      if (group.run.child.exitCode === null) process.kill(pid, 'SIGKILL')
+    })
     group.run.child.kill('SIGTERM')
     await waitUntil('the primary exits', () => group.run.child.exitCode !== null)
     expect(await group.run.ended).toMatchObject({ code: 0, errors: '' })

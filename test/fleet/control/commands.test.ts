@@ -123,7 +123,7 @@ describe('commands at one of three gateways', () => {
       })
       return Object.fromEntries(counts)
     }
-    await expect.poll(rowCounts, { timeout: 10_000 }).toEqual({ a: 0, b: 1, c: 2 })
+    await expect.poll(() => rowCounts(), { timeout: 10_000 }).toEqual({ a: 0, b: 1, c: 2 })
     const [self] = (await askNode(c, 'RESPCAST', 'NODES')) as readonly RespValue[]
     const number = String(Number(fieldsOf(self ?? []).get('number')))
     await expect.poll(() => rowCounts('NODE', number), { timeout: 10_000 }).toEqual({ c: 2 })

@@ -461,7 +461,9 @@ describe('the keys at an upstream', () => {
     const line = connect()
     const store = storeOn(line)
     await edit(store, user(1))
-    line.afterAsk = ([command]) => void (command === 'HSCAN' && line.lose())
+    line.afterAsk = ([command]) => {
+      if (command === 'HSCAN') line.lose()
+    }
     expect(await wholeState(store)).toEqual({ state: 'failed', problem: undefined })
   })
 

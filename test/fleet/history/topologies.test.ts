@@ -18,7 +18,9 @@ const SLOT = keySlot(STATE)
 async function survives(topology: Topology, fault: () => Promise<void>): Promise<string[]> {
   const options = { upstream: topology.url, directives: ['--history', 'room:*', 'sender', 'yes'] }
   const [a, b] = await Promise.all([GatewayProcess.start(options), GatewayProcess.start(options)])
-  onTestFinished(async () => void (await Promise.all([a.stop(), b.stop()])))
+  onTestFinished(async () => {
+    await Promise.all([a.stop(), b.stop()])
+  })
   const follower = await LineConnection.follow(a.port, 'room:1')
   const atB = await LineConnection.follow(b.port, 'room:2')
   const session = await LineConnection.open(b.port, await tokenOf('ann'))

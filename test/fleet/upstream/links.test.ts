@@ -344,7 +344,9 @@ describe('a link', () => {
     [
       'NOREPLICAS',
       'fewer healthy replicas than min-replicas-to-write',
-      async (node: Node) => void (await node.ask('CONFIG', 'SET', 'min-replicas-to-write', '1')),
+      async (node: Node) => {
+        await node.ask('CONFIG', 'SET', 'min-replicas-to-write', '1')
+      },
     ],
   ])('names %s as the reason why the lease is not renewed', async (code, cause, blockWrites) => {
     const node = await startNode()

@@ -22,7 +22,9 @@ test('an application publishes from its first moment to its last, in order and r
   const upstream = `redis://127.0.0.1:${fleet.upstream.port}`
   await embedIn(app, { directives: { upstream, ...RULES } })
   const { respcast } = app
-  app.addHook('onReady', async () => void (await respcast.publish('room:1', '3')))
+  app.addHook('onReady', async () => {
+    await respcast.publish('room:1', '3')
+  })
   await Promise.all([
     respcast.position('room:1'),
     respcast.publish('room:1', '1'),

@@ -21,10 +21,9 @@ const HOSTS = {
       ),
     ),
   Fastify(route, session) {
-    const app = fastify({ forceCloseConnections: true }).addHook(
-      'onRequest',
-      async (request) => void (await session(request)),
-    )
+    const app = fastify({ forceCloseConnections: true }).addHook('onRequest', async (request) => {
+      await session(request)
+    })
     onTestFinished(() => app.close())
     return app.post('/', route).listen({ port: 0, host: '127.0.0.1' })
   },

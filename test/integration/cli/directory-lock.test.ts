@@ -79,7 +79,7 @@ test('Of several processes that start at once exactly one gets the dir, also aft
   const source = (name: string): string => pathToFileURL(join(ROOT, 'server', name)).href
   const env = { LOCK: source('storage/directory-lock.ts'), CLOCK: source('base/clock.ts') }
   const children: ChildProcess[] = [1, 2, 3, 4].map(() =>
-    fork(join(folder, 'contender.mjs'), { env, cwd: ROOT, execArgv: ['--import', 'tsx'] }),
+    fork(join(folder, 'contender.mjs'), { env, cwd: ROOT, execArgv: [] }),
   )
   open.onEnd(async () => {
     for (const child of children) child.kill()

@@ -8,6 +8,8 @@ import { ROOT } from '../../support/process.ts'
 
 const { exports, typesVersions } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
 const ENTRIES = Object.keys(exports).filter((path) => exports[path].types)
+/** The AI SDK, which these two import, is only an ES module. */
+const COMMONJS = ENTRIES.filter((path) => !['./ai/react', './answers'].includes(path))
 
 test('the module is a plugin that others can depend on', async () => {
   const app = hostApplication()
@@ -22,17 +24,22 @@ test('the module is a plugin that others can depend on', async () => {
 })
 
 test.each([
-  ['the very same exports', [], 'required[name] === imported[name]'],
-  ['the same names without require(esm)', ['--no-experimental-require-module'], 'name in required'],
-])('require and import give %s', async (_, flags, isSame) => {
-  const program = `${JSON.stringify(ENTRIES)}.map((path) => 'respcast' + path.slice(1))
+  ['the very same exports', [], 'required[name] === imported[name]', ENTRIES],
+  [
+    'the same names without require(esm)',
+    ['--no-experimental-require-module'],
+    'name in required',
+    COMMONJS,
+  ],
+])('require and import give %s', async (_, flags, isSame, entries) => {
+  const program = `${JSON.stringify(entries)}.map((path) => 'respcast' + path.slice(1))
     .map((entry) => [entry, require(entry)])
     .forEach(async ([entry, required]) => {
       const imported = await import(entry)
       console.log(Object.keys(imported).every((name) => ${isSame}) || entry)
     })`
   expect((await run(ROOT, process.execPath, [...flags, '-e', program])).stdout).toBe(
-    'true\n'.repeat(ENTRIES.length),
+    'true\n'.repeat(entries.length),
   )
 })
 

@@ -12,7 +12,10 @@ function breakDisk(renames) {
     renameSync(from, to)
   })
   syncBuiltinESMExports()
-  return () => void [spy.mockRestore(), syncBuiltinESMExports()]
+  return () => {
+    spy.mockRestore()
+    syncBuiltinESMExports()
+  }
 }
 
 const NEW = { history: 'news', 'history-save': true }

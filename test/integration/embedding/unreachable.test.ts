@@ -57,7 +57,10 @@ test.each([
   const warned = vi.fn<() => void>()
   process.on('warning', warned)
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'hrtime'] })
-  onTestFinished(() => void [vi.useRealTimers(), process.off('warning', warned)])
+  onTestFinished(() => {
+    vi.useRealTimers()
+    process.off('warning', warned)
+  })
   await publish('a', 'x')
   vi.advanceTimersByTime(9_000)
   await step({ server, port })

@@ -2,11 +2,7 @@ import { readFileSync, rmSync, mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { context, propagation, trace } from '@opentelemetry/api'
-import {
-  InMemorySpanExporter,
-  NodeTracerProvider,
-  SimpleSpanProcessor,
-} from '@opentelemetry/sdk-trace-node'
+import { collectSpans } from '../../support/trace-sdk.ts'
 import { expect, onTestFinished, vi } from 'vitest'
 import type { Client } from '../../../server/client/client.ts'
 import { notReady } from '../../../server/command/server/readiness.ts'
@@ -100,12 +96,12 @@ export class GuardBed {
   readonly hookCalls = new Map<string, (answer: object) => void>()
   readonly #folder = mkdtempSync(join(tmpdir(), 'respcast-guards-'))
   readonly #members: RawClient[] = []
-  readonly #exporter = new InMemorySpanExporter()
+  #exporter
   #names = 0
 
   async start(upstream?: Upstream): Promise<void> {
     this.upstream = upstream
-    new NodeTracerProvider({ spanProcessors: [new SimpleSpanProcessor(this.#exporter)] }).register()
+    this.#exporter = collectSpans()
     this.server = await startServer({
       logFile: join(this.#folder, 'log'),
       directives: {

@@ -36,7 +36,9 @@ const ONE = '200 {"receivers":1}'
 test('diagnostics_channel reports every request of a connection', async () => {
   const { wire, post, answer } = await kept()
   let requests = 0
-  const count = (): void => void requests++
+  const count = (): void => {
+    requests++
+  }
   subscribe('http.server.request.start', count)
   open.onEnd(() => void unsubscribe('http.server.request.start', count))
   for (let sent = 0; sent < 10; sent++) {

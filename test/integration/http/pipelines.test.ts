@@ -25,7 +25,9 @@ test('Eight requests in one write are answered', async () => {
 
 test('A connection that sends 2,000 requests at once is closed, and others are answered as before', async () => {
   let started = 0
-  const count = (): void => void started++
+  const count = (): void => {
+    started++
+  }
   subscribe('http.server.request.start', count)
   onTestFinished(() => void unsubscribe('http.server.request.start', count))
   // The runtime gives its parsers to other connections: those that follow have to be whole.

@@ -1,12 +1,7 @@
 import { symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { context, propagation, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api'
-import {
-  InMemorySpanExporter,
-  NodeTracerProvider,
-  SimpleSpanProcessor,
-  type ReadableSpan,
-} from '@opentelemetry/sdk-trace-node'
+import type { ReadableSpan } from '@opentelemetry/sdk-trace'
 import fastify from 'fastify'
 import { describe, expect, test } from 'vitest'
 import { respcast as plugin } from '../../../server/embed.ts'
@@ -18,6 +13,7 @@ import { namedBlock } from '../../support/manual/named-blocks.ts'
 import { eventually, opener } from '../../support/wire/opened.ts'
 import { pinned } from '../../support/programs/packaged.ts'
 import { respcast, ROOT, type Outcome } from '../../support/process.ts'
+import { collectSpans } from '../../support/trace-sdk.ts'
 import { connectRaw } from '../../support/wire/resp-client.ts'
 import { argvOf, type Directives } from '../../support/core/settings.ts'
 
@@ -30,8 +26,7 @@ const traceparent = `00-${TRACE_ID}-${CALLER_ID}-01`
 
 /** Registers the SDK for one test. @returns A function that waits for so many ended spans, and takes all that there are. */
 function registerSdk(): (count: number) => Promise<ReadableSpan[]> {
-  const exporter = new InMemorySpanExporter()
-  new NodeTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).register()
+  const exporter = collectSpans()
   open.onEnd(() => {
     for (const api of [trace, context, propagation]) api.disable()
   })
@@ -215,7 +210,7 @@ describe(`The setup of ${PAGE}`, { tags: 'posix' }, () => {
 
   test('installs the versions that are tested', () => {
     const packages = [...namedBlock(PAGE, 'install').matchAll(/(@\S+)@\S+/g)]
-    expect(packages).toHaveLength(4)
+    expect(packages).toHaveLength(3)
     expect(packages.map(([whole]) => whole)).toEqual(
       pinned(...packages.map(([, name = '']) => name)),
     )
@@ -232,7 +227,8 @@ describe(`The setup of ${PAGE}`, { tags: 'posix' }, () => {
     expect(await serveOnce(await collector.listen({ host: '127.0.0.1', port: 0 }))).toMatchObject({
       code: 0,
     })
-    const resource = { attributes: [{ key: 'service.name', value: { stringValue: 'push' } }] }
+    const name = { key: 'service.name', value: { stringValue: 'push' } }
+    const resource = { attributes: expect.arrayContaining([name]) }
     const scopeSpans = [{ scope: { name: 'respcast' }, spans: [{ name: ONE, traceId: TRACE_ID }] }]
     expect(exported).toMatchObject([{ resourceSpans: [{ resource, scopeSpans }] }])
   })

@@ -196,21 +196,19 @@ class Session {
 
   #lineOf(value: RespValue): string {
     const { scope, start } = this.#peer
-    return (
-      wordsOf(value)
-        .join(' ')
-        .replaceAll(scope, '')
-        .replaceAll(
-          new RegExp(`${start.epoch}-(\\d+)`, 'g'),
-          (_, number) => `@${number - start.number}`,
-        )
-        .replaceAll(/\b\d{13}\b/g, 'T')
-        .replace(/^([psx]?(?:un)?subscribe \S+) \d+$/, '$1 #')
-        // The server says what is wrong with a token, which a TestServer does not read.
-        .replace(/^-WRONGPASS .*/, '-WRONGPASS')
-        // HTTP calls the id an Idempotency-Key.
-        .replace(/^-KEYREUSED .*/, '-KEYREUSED')
-    )
+    return wordsOf(value)
+      .join(' ')
+      .replaceAll(scope, '')
+      .replaceAll(
+        new RegExp(`${start.epoch}-(\\d+)`, 'g'),
+        (_, number) => `@${number - start.number}`,
+      )
+      .replaceAll(/\b\d{13}\b/g, 'T')
+      .replace(/^([psx]?(?:un)?subscribe \S+) \d+$/, '$1 #')
+      // The server says what is wrong with a token, which a TestServer does not read.
+      .replace(/^-WRONGPASS .*/, '-WRONGPASS')
+      // HTTP calls the id an Idempotency-Key.
+      .replace(/^-KEYREUSED .*/, '-KEYREUSED')
   }
 }
 

@@ -1,7 +1,7 @@
 import { appendFileSync, copyFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { SUMMARY_REASONS } from '../../../shared/protocol/texts.ts'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Ledger } from '../../../server/control/ledger/ledger.ts'
 import type { Register } from '../../../server/control/register.ts'
@@ -89,77 +89,74 @@ test.each([
 ])(
   '$count servers with room for $limit records deny all that unmerged records would',
   async ({ count, limit }) => {
-    const run = fc.asyncProperty(
-      fc.array(step, { minLength: 50, maxLength: 70 }),
-      async (steps) => {
-        const entries: Register[][] = []
-        const calls: Call[] = []
-        const shown = new Map<number, Revocation>()
-        let starts = 0
-        const next = (log?: string) => start(count === 1 ? 0 : ++starts, entries, log)
-        const servers = await Promise.all(Array.from({ length: count }, () => next()))
-        for (const { action, user, room, pick, ...rest } of steps) {
-          const at = rest.at % count
-          const { core, table, path, token, deliver } = servers[at]!
-          table.usageOf = () => table.size / limit
-          if (action === 'revoke') {
-            const beforeMs = NOW * 1000 - pick
-            const reply = await token(
-              `REVOKE ${room && `CHANNEL ${room} FOR `}SUB ${user} BEFORE ${beforeMs}`,
-            )
-            if (reply.startsWith('-TRYAGAIN too many')) continue
-            const record = [...table.list()].at(-1)!
-            expect([record.by, shown.has(record.id)]).toEqual(['default', false])
-            const entry = entries.length - 1
-            calls.push({
-              record,
-              user,
-              room,
-              beforeMs,
-              entry,
-              known: new Set([at]),
-              isUndone: false,
-            })
-            const repeats = [...table.subjects.of(user)].filter(
-              ({ target }) => target === record.target,
-            )
-            expect(repeats.length).toBeLessThanOrEqual(limit < Infinity ? 3 : 2)
-          } else if (action === 'undo') {
-            const record = [...shown.values()].at(-1 - (pick % 6))
-            if (record && (await token(`UNREVOKE ${record.id}`)) === '+OK\r\n') {
-              for (const call of calls) call.isUndone ||= isLiftedWith(call, record)
-            }
-          } else if (action === 'deliver') {
-            const entry = entries.length - 1 - (pick % 5)
-            await deliver(entries[entry] ?? [])
-            calls.find((call) => call.entry === entry)?.known.add(at)
-          } else if (action === 'crash') {
-            const restarted = (servers[at] = await next(path))
-            restarted.core.clock.advance(core.clock.wallMs() - restarted.core.clock.wallMs())
-            expect(new Set(restarted.table.list())).toEqual(new Set(table.list()))
-            await core.stop()
-          } else if (action === 'compact') {
-            // The next write notices, and rewrites the log from memory.
-            rmSync(path)
-            await deliver([])
-          } else for (const each of servers) each.core.clock.advance(pick)
-          const server = servers[at]!
-          for (const record of server.table.list()) shown.set(record.id, record)
-          const binding = calls.filter(({ known, isUndone }) => known.has(at) && !isUndone)
-          expect(
-            binding.filter((call) => !server.denies(call.user, call.room, call.beforeMs)),
-          ).toEqual([])
-          // Nothing else is denied. In a fleet, a merge can outlive a concurrent undo.
-          const cutoffs = (count === 1 ? binding : calls)
-            .filter(
-              (call) => call.user === user && (limit < Infinity || ['', room].includes(call.room)),
-            )
-            .map(({ beforeMs }) => beforeMs)
-          expect(server.denies(user, room, Math.max(1, ...cutoffs) + 1)).toBe(false)
-        }
-        for (const { core } of servers) await core.stop()
-      },
-    )
+    const run = fc.property(fc.array(step, { minLength: 50, maxLength: 70 }), async (steps) => {
+      const entries: Register[][] = []
+      const calls: Call[] = []
+      const shown = new Map<number, Revocation>()
+      let starts = 0
+      const next = (log?: string) => start(count === 1 ? 0 : ++starts, entries, log)
+      const servers = await Promise.all(Array.from({ length: count }, () => next()))
+      for (const { action, user, room, pick, ...rest } of steps) {
+        const at = rest.at % count
+        const { core, table, path, token, deliver } = servers[at]!
+        table.usageOf = () => table.size / limit
+        if (action === 'revoke') {
+          const beforeMs = NOW * 1000 - pick
+          const reply = await token(
+            `REVOKE ${room && `CHANNEL ${room} FOR `}SUB ${user} BEFORE ${beforeMs}`,
+          )
+          if (reply.startsWith('-TRYAGAIN too many')) continue
+          const record = [...table.list()].at(-1)!
+          expect([record.by, shown.has(record.id)]).toEqual(['default', false])
+          const entry = entries.length - 1
+          calls.push({
+            record,
+            user,
+            room,
+            beforeMs,
+            entry,
+            known: new Set([at]),
+            isUndone: false,
+          })
+          const repeats = [...table.subjects.of(user)].filter(
+            ({ target }) => target === record.target,
+          )
+          expect(repeats.length).toBeLessThanOrEqual(limit < Infinity ? 3 : 2)
+        } else if (action === 'undo') {
+          const record = [...shown.values()].at(-1 - (pick % 6))
+          if (record && (await token(`UNREVOKE ${record.id}`)) === '+OK\r\n') {
+            for (const call of calls) call.isUndone ||= isLiftedWith(call, record)
+          }
+        } else if (action === 'deliver') {
+          const entry = entries.length - 1 - (pick % 5)
+          await deliver(entries[entry] ?? [])
+          calls.find((call) => call.entry === entry)?.known.add(at)
+        } else if (action === 'crash') {
+          const restarted = (servers[at] = await next(path))
+          restarted.core.clock.advance(core.clock.wallMs() - restarted.core.clock.wallMs())
+          expect(new Set(restarted.table.list())).toEqual(new Set(table.list()))
+          await core.stop()
+        } else if (action === 'compact') {
+          // The next write notices, and rewrites the log from memory.
+          rmSync(path)
+          await deliver([])
+        } else for (const each of servers) each.core.clock.advance(pick)
+        const server = servers[at]!
+        for (const record of server.table.list()) shown.set(record.id, record)
+        const binding = calls.filter(({ known, isUndone }) => known.has(at) && !isUndone)
+        expect(
+          binding.filter((call) => !server.denies(call.user, call.room, call.beforeMs)),
+        ).toEqual([])
+        // Nothing else is denied. In a fleet, a merge can outlive a concurrent undo.
+        const cutoffs = (count === 1 ? binding : calls)
+          .filter(
+            (call) => call.user === user && (limit < Infinity || ['', room].includes(call.room)),
+          )
+          .map(({ beforeMs }) => beforeMs)
+        expect(server.denies(user, room, Math.max(1, ...cutoffs) + 1)).toBe(false)
+      }
+      for (const { core } of servers) await core.stop()
+    })
     await fc.assert(run, { numRuns: scaled(8), endOnFailure: true })
   },
 )

@@ -114,7 +114,12 @@ test('a mere reconnect asks for nothing', async () => {
 
 describe.each([
   ['extends tokens', () => undefined],
-  ['gets only the names', (body) => void delete body.token],
+  [
+    'gets only the names',
+    (body) => {
+      delete body.token
+    },
+  ],
   ['rejects other fields', (body) => body.token && { status: 400 }],
 ])('with a route that %s', (_kind, intercept) => {
   test('only the new channel waits while callbacks throw', async () => {

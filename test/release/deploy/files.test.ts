@@ -77,7 +77,7 @@ describe('deploy/Dockerfile', () => {
 
   test('is made of pinned images, and runs as nobody in particular', () => {
     const images = [...dockerfile.matchAll(/^FROM (\S+)/gm)].map(([, image]) => image)
-    expect(new Set(images)).toEqual(new Set(['node:24-bookworm-slim']))
+    expect(new Set(images)).toEqual(new Set(['node:26-bookworm-slim']))
     expect(dockerfile).toMatch(/^USER 10001:10001$/m)
     const ignored = readFileSync(join(ROOT, '.dockerignore'), 'utf8').split('\n')
     expect(ignored).toEqual(expect.arrayContaining(['node_modules', 'dist', '.git']))
@@ -257,7 +257,10 @@ describe('deploy/compose', () => {
     const url = `ws://127.0.0.1:${port}/ws`
     const token = await gateways[0]?.mint('42')
     const pages = []
-    await waitUntil('nginx answers', async () => (await fetch(`http://127.0.0.1:${port}/healthz`)).ok)
+    await waitUntil(
+      'nginx answers',
+      async () => (await fetch(`http://127.0.0.1:${port}/healthz`)).ok,
+    )
     for (let count = 0; count < 6; count++) {
       const page = await connectWebSocket(url, {
         ...(token === undefined ? {} : { token }),

@@ -67,11 +67,11 @@ describe('docs/reference/versioning.md', () => {
     expect(entries.filter((name) => !page.includes(`\`${name}\``))).toEqual([])
   })
 
-  test('the manual names the versions of Node.js that the package asks for, and that the build tests', () => {
+  test('the manual names the version of Node.js that the package asks for, and that the image has', () => {
     const least = manifest.engines.node.replace('>=', '')
-    const tested = read('.ci/release').match(/(?<=^job node-)\d+/gm)
+    const shipped = read('deploy/Dockerfile').match(/(?<=^FROM node:)\d+/gm)
     const row = /^\|.*Node\.js.*\| Tested/m.exec(read('docs/start/install.md'))?.[0]
-    expect(row?.match(/\d+(\.\d+)*/g)).toEqual(expect.arrayContaining([least, ...tested]))
+    expect(row?.match(/\d+(\.\d+)*/g)).toEqual(expect.arrayContaining([least, ...shipped]))
   })
 })
 

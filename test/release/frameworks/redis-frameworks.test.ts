@@ -12,9 +12,9 @@ import { respcast } from '../../support/process.ts'
 import { connectRaw } from '../../support/wire/resp-client.ts'
 
 const PACKAGES = [
-  '@nestjs/common@12.7.2',
-  '@nestjs/core@12.7.0',
-  '@nestjs/microservices@12.6.3',
+  '@nestjs/common@12.9.0',
+  '@nestjs/core@12.9.0',
+  '@nestjs/microservices@12.8.0',
   '@socket.io/redis-adapter@8.3.0',
   '@socket.io/redis-emitter@5.1.0',
   'graphql-redis-subscriptions@2.7.0',
@@ -28,7 +28,6 @@ const PACKAGES = [
 const open = opener()
 const folder = folderWith({ 'package.json': '{}' }, afterAll)
 
-// Without --engine-strict, because a dependency of NestJS asks for Node.js 22.
 beforeAll(async () => {
   const quiet = ['--prefer-offline', '--no-audit', '--no-fund', '--ignore-scripts']
   await run(folder, 'npm', ['install', ...quiet, ...PACKAGES])

@@ -18,7 +18,7 @@ const ENV = { HOME: installed, DO_NOT_TRACK: '1', RESPCAST_JWT_SECRET: 'c0ffee42
 beforeAll(async () => {
   await installPacked(installed, ['bun@1.5.0'])
   // Apart, because Hono wants a newer Node.js than the one that may install it.
-  const hono = ['hono@5.0.8', '@hono/node-server@2.1.13']
+  const hono = ['hono@5.0.9', '@hono/node-server@2.2.0']
   const quiet = ['--prefer-offline', '--no-audit', '--no-fund', '--ignore-scripts']
   await run(installed, 'npm', ['install', ...quiet, ...hono])
   // Its install script puts the binary in place.

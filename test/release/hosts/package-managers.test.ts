@@ -8,7 +8,7 @@ import { ENV, guideApplication, PATIENCE, SAVING, startNode } from './guide-appl
 
 const tools = folderWith({ 'package.json': '{}' }, afterAll)
 beforeAll(() =>
-  run(tools, 'npm', ['install', '--no-audit', '@yarnpkg/cli-dist@4.19.0', 'pnpm@10.34.11']),
+  run(tools, 'npm', ['install', '--no-audit', '@yarnpkg/cli-dist@4.19.0', 'pnpm@12.31.0']),
 )
 
 test.each(['yarn', 'pnpm'])('%s runs the guide and the command', async (name) => {

@@ -10,7 +10,7 @@ import { installPacked } from '../packages/install-packed.ts'
 import { ENV, guideApplication, PATIENCE, SAVING, startNode } from './guide-application.ts'
 
 const installed = folderWith({}, afterAll)
-beforeAll(() => installPacked(installed, ['pm2@7.0.4', ...pinned('express')]))
+beforeAll(() => installPacked(installed, ['pm2@7.1.5', ...pinned('express')]))
 
 const SECRET = randomBytes(32).toString('hex')
 

@@ -13,7 +13,7 @@ beforeAll(() =>
     'jest@30.5.2',
     'jest-environment-jsdom@30.5.2',
     'supertest@7.3.2',
-    '@testing-library/react@16.3.0',
+    '@testing-library/react@16.3.3',
     ...pinned('express', 'vitest', 'react', 'react-dom', 'vue'),
   ]),
 )

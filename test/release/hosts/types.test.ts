@@ -11,7 +11,7 @@ const bin = (name) => join(folder, 'node_modules/.bin', name)
 beforeAll(() =>
   installPacked(folder, [
     'typescript@5.9.3',
-    '@arethetypeswrong/cli@0.18.5',
+    '@arethetypeswrong/cli@0.18.6',
     ...pinned('react', '@types/react', '@types/node'),
   ]),
 )

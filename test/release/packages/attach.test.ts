@@ -19,7 +19,7 @@ beforeAll(
   () =>
     installPacked(folder, [
       'express4@npm:express@4.22.3',
-      'koa@3.3.0',
+      'koa@3.3.1',
       ...pinned('express', '@types/node'),
     ]),
   300_000,

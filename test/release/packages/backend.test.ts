@@ -28,7 +28,7 @@ function written(name: string, text: string): string {
 }
 
 beforeAll(async () => {
-  const runtimes = ['bun@1.5.0', 'deno@2.9.6', 'workerd@1.20261211.1']
+  const runtimes = ['bun@1.5.0', 'deno@2.9.10', 'workerd@1.20270101.1']
   await installPacked(folder, [
     ...runtimes,
     'express@5.3.0',

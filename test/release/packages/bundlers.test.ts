@@ -8,7 +8,7 @@ import { pageProgram, pinned, run } from '../../support/programs/packaged.ts'
 import { connectionsOfTwoTabs } from '../../support/client/two-tabs.ts'
 import { installPacked } from './install-packed.ts'
 
-const BUNDLERS = ['next@16.4.6', 'webpack@5.113.0']
+const BUNDLERS = ['next@16.5.3', 'webpack@5.114.6']
 
 /** A page of Next.js; it also shows that a server component may import the hooks. */
 const LAYOUT = `

@@ -1,12 +1,11 @@
 import { copyFileSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { inject } from 'vitest'
-import { namedBlock } from '../../support/manual/named-blocks.ts'
 import { run } from '../../support/programs/packaged.ts'
 
 /**
  * Makes a folder an application that has both packages installed, and nothing of this project beside them. A package that wants another
- * version of Node.js is an error, given the overrides that the manual lists for Node.js 20.
+ * version of Node.js is an error.
  *
  * @param others Packages that the application uses as well.
  * @param packed Other tarballs than those of this checkout.
@@ -20,8 +19,7 @@ export async function installPacked(
     copyFileSync(path, join(folder, basename(path)))
     return `./${basename(path)}`
   })
-  const { overrides } = JSON.parse(namedBlock('docs/start/install.md', 'overrides'))
-  const manifest = { name: 'application', private: true, type: 'module', overrides }
+  const manifest = { name: 'application', private: true, type: 'module' }
   writeFileSync(join(folder, 'package.json'), JSON.stringify(manifest))
   const quiet = ['--prefer-offline', '--no-audit', '--no-fund', '--ignore-scripts']
   await run(folder, 'npm', ['install', '--engine-strict', ...quiet, ...tarballs, ...others])

@@ -138,11 +138,10 @@ test.each(['oldest', 'newest'])(
   },
 )
 
-test('the tarball installs on the oldest Node.js without a warning', async () => {
+test('the tarball installs without a warning', async () => {
   const project = folderWith({ 'package.json': '{}' })
-  const install = ['npm', 'install', '--no-audit', '--no-fund', inject('tarballs').server]
-  const { stderr } = await run(project, join(ROOT, '.ci/with-node'), ['20', ...install], SHELL)
-  expect(stderr).toMatch(/^Node\.js v20\S+\n$/)
+  const install = ['install', '--no-audit', '--no-fund', inject('tarballs').server]
+  expect((await run(project, 'npm', install, SHELL)).stderr).toBe('')
   const packed = JSON.parse(readFileSync(join(project, 'node_modules/respcast/package.json')))
   expect([packed.scripts.prepare, manifest.scripts.prepare]).toEqual([
     undefined,

@@ -10,7 +10,7 @@ import { pinned, run } from '../../support/programs/packaged.ts'
 import { installPacked } from './install-packed.ts'
 
 /** The frameworks of docs/guides/permissions.md that the repository itself does not use. */
-const FRAMEWORKS = ['express@5.3.0', 'next@16.4.6']
+const FRAMEWORKS = ['express@5.3.0', 'next@16.5.3']
 
 let folder: string
 

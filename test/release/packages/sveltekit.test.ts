@@ -20,7 +20,7 @@ const PACKAGES = [
   'svelte-check@4',
   'typescript@5',
   'vite@8',
-  '@types/node@20',
+  '@types/node@26',
 ]
 
 /** The table of the orders example. */

@@ -76,12 +76,13 @@ export async function createApplication(stack: Stack, folder: string) {
     write('src/main.ts', adapt(read('src/main.ts')))
   } else write('package.json', '{ "type": "module", "imports": { "#lib/*": "./src/lib/*" } }')
   const install = ['install', '--no-audit', '--no-fund', '--ignore-scripts', '--engine-strict']
-  const kind = stack.bundlesRespcast ? '--save-dev' : '--save'
-  await run(folder, 'npm', [...install, kind, inject('tarballs').server], env)
   if (!stack.generator) {
     const group = stack.section === 'SvelteKit' ? ['--save-dev'] : []
-    await run(folder, 'npm', [...install, ...group, '@types/node@24', ...stack.packages], env)
+    await run(folder, 'npm', [...install, ...group, '@types/node@26', ...stack.packages], env)
   }
+  // Last, as in an existing application. A build of SvelteKit 2 needs its own `cookie` at the top of node_modules.
+  const kind = stack.bundlesRespcast ? '--save-dev' : '--save'
+  await run(folder, 'npm', [...install, kind, inject('tarballs').server], env)
 
   const shared = {
     'db.ts': DATABASE,

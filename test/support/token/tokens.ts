@@ -114,7 +114,7 @@ export function makeKey(alg: 'RS256' | 'ES256' | 'EdDSA', kid: string): TestKey 
     alg,
     kid,
     privateKey,
-    pem: publicKey.export({ type: 'spki', format: 'pem' }) as string,
+    pem: publicKey.export({ type: 'spki', format: 'pem' }),
     jwk: { ...publicKey.export({ format: 'jwk' }), kid, alg, use: 'sig' },
     sign: signer(privateKey),
   }

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { GlobIndex } from '../../../server/base/glob-index.ts'
 import { compileGlob } from '../../../shared/base/glob.ts'
@@ -15,8 +15,8 @@ function candidatesOf(index, query) {
 
 test.each([true, false])(
   'finds every glob that overlaps, and none that was deleted (sorted: %s)',
-  (isSorted) => {
-    fc.assert(
+  async (isSorted) => {
+    await fc.assert(
       fc.property(fc.array(fc.tuple(glob, fc.boolean())), glob, (entries, query) => {
         const index = new GlobIndex(isSorted)
         for (const [each] of entries) index.add(each, each)

@@ -4,7 +4,7 @@ import { normalizePem } from '../../../server/base/pem.ts'
 import { SAVED_FORMS } from '../../support/saved-forms.ts'
 
 const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
-const PEM = publicKey.export({ type: 'spki', format: 'pem' }).toString()
+const PEM = publicKey.export({ type: 'spki', format: 'pem' })
 
 const normalized = (text: string): string => normalizePem(Buffer.from(text)).toString()
 
@@ -30,7 +30,7 @@ describe('normalizePem', () => {
   test.each(PASTED)('keeps the headers of an encrypted key %s', (_name, paste) => {
     const passphrase = 'passphrase'
     const pem = privateKey.export({ type: 'sec1', format: 'pem', cipher: 'aes128', passphrase })
-    const key = normalized(paste(pem.toString()))
+    const key = normalized(paste(pem))
     expect(createPrivateKey({ key, passphrase }).equals(privateKey)).toBe(true)
   })
 

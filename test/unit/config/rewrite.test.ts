@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { configOf, configOfFile } from './support.ts'
 
@@ -131,7 +131,7 @@ describe('CONFIG REWRITE', () => {
     expect(configOf().rewrite('port "6\nnosuch 5\n', [])).toBe('port "6\nnosuch 5\n')
   })
 
-  test('makes a file that reads as the configuration it was made from, and that rewrites to itself', () => {
+  test('makes a file that reads as the configuration it was made from, and that rewrites to itself', async () => {
     const value = {
       timeout: fc.nat(1000).map(String),
       maxmemory: fc.nat(3_000_000).map(String),
@@ -159,7 +159,7 @@ describe('CONFIG REWRITE', () => {
       'client-output-buffer-limit normal 9 9 9 websocket 1 1 1',
       'slave-priority 3',
     ])
-    fc.assert(
+    await fc.assert(
       fc.property(lines, fc.record(value, { requiredKeys: [] }), (before, set) => {
         const text = before.map((line) => `${line}\n`).join('')
         const config = configOfFile(text)

@@ -109,7 +109,7 @@ describe('Limits that are tighter once http-bind leaves loopback', () => {
 })
 
 describe('The user default without a password', () => {
-  const start = (directives: Directives) => () => void new TestCore({ ...PUBLIC, ...directives })
+  const start = (directives: Directives) => () => new TestCore({ ...PUBLIC, ...directives })
 
   test('is refused once http-bind leaves loopback, with one line', () => {
     expect(start({})).toThrow(

@@ -1,6 +1,6 @@
+import { availableParallelism } from 'node:os'
 import { fastify } from 'fastify'
 import { expect, test } from 'vitest'
-import { cpuCount } from '../../../server/config/cpu-count.ts'
 import { loadConfig } from '../../../server/config/load.ts'
 import { Config } from '../../../server/config/store.ts'
 import { addValidators } from '../../../server/config/validators.ts'
@@ -18,7 +18,9 @@ function checked(line: string): Config {
 
 test('workers gives the count and the admin ports', () => {
   expect(workerCount(checked('--workers 1'))).toBe(1)
-  expect(workerCount(checked(`--workers auto ${UPSTREAM}`))).toBe(Math.min(cpuCount(), 128))
+  expect(workerCount(checked(`--workers auto ${UPSTREAM}`))).toBe(
+    Math.min(availableParallelism(), 128),
+  )
   expect(adminPorts(checked(`--workers 3 --admin-port 9000 ${UPSTREAM}`))).toEqual([
     9000, 9001, 9002,
   ])

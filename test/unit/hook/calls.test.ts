@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { CallQueue, type Claim } from '../../../server/hook/calls.ts'
 
@@ -32,7 +32,7 @@ test('guests may use every call, but a user enters a full queue and goes before 
   ])
 })
 
-test('keeps to its limits, leaves no call unused, and starts the claims of a user in order', () => {
+test('keeps to its limits, leaves no call unused, and starts the claims of a user in order', async () => {
   const step = fc.oneof(
     fc.constantFrom('a', 'b', 'c', 'd', 'e', 'guest1', 'guest2', 'guest3'),
     fc.nat(20),
@@ -70,7 +70,7 @@ test('keeps to its limits, leaves no call unused, and starts the claims of a use
       }
     }
   }
-  fc.assert(fc.property(fc.array(step, { maxLength: 60, size: 'max' }), check), {
+  await fc.assert(fc.property(fc.array(step, { maxLength: 60, size: 'max' }), check), {
     seed: 1,
     numRuns: 60,
   })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import { compileGlob, Glob } from '../../../shared/base/glob.ts'
 import type { StepMeter } from '../../../shared/base/glob-automaton.ts'
@@ -101,7 +101,7 @@ describe('The pattern index', () => {
     expect(tried).toBe(1)
   })
 
-  test('does what trying all patterns does', () => {
+  test('does what trying all patterns does', async () => {
     const letters = fc.constantFrom('a', 'b', '*', '?', '[', ']', 'a-b', '\\', '^', '\xff')
     const pattern = fc.string({ unit: letters, maxLength: 5 })
     const channel = fc.string({ unit: fc.constantFrom('a', 'b', '*', '\xff', '\\'), maxLength: 4 })
@@ -110,7 +110,7 @@ describe('The pattern index', () => {
       fc.record({ remove: fc.nat(20) }),
       fc.record({ match: channel }),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(change, { maxLength: 60 }), (changes) => {
         const index = new PatternIndex()
         const patterns: string[] = []

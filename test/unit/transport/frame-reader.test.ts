@@ -1,6 +1,6 @@
 import { createRequire } from 'node:module'
 import type { Writable } from 'node:stream'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { FrameReader } from '../../../server/transport/frame-reader.ts'
 
@@ -65,7 +65,7 @@ describe('A reader of frames', () => {
     expect(seen).toEqual({ story: `a\xff${long}[ping p]bcdef`, direct: [`a\xff${long}`, 'bcdef'] })
   })
 
-  test('yields the messages and errors of ws alone, for any frames and any cuts', () => {
+  test('yields the messages and errors of ws alone, for any frames and any cuts', async () => {
     const seldom = fc.nat(15).map((number) => number === 7)
     const frames = fc.array(
       fc
@@ -81,7 +81,7 @@ describe('A reader of frames', () => {
         .map(([first, text, isBare, isLong]) => frame(first, text, !isBare, isLong)),
     )
     const cuts = fc.array(fc.oneof(fc.nat(6), fc.nat(400)), { maxLength: 30 })
-    fc.assert(
+    await fc.assert(
       fc.property(frames, cuts, (sent, lengths) => {
         const [ours, alone] = [reading(), reading()]
         alone.ws.write(Buffer.concat(sent))

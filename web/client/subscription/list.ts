@@ -41,8 +41,9 @@ export function subscribeToList(
       members.set(name, add(name, take, { ...options, onStale: onStale && (() => onStale(name)) }))
     }
   }
-  const all = async (of: (member: Member) => Promise<void>): Promise<void> =>
-    void (await Promise.all([...members.values()].map(of)))
+  const all = async (of: (member: Member) => Promise<void>): Promise<void> => {
+    await Promise.all([...members.values()].map(of))
+  }
   set(first)
   return {
     get status() {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { isCovered } from '../../../../server/config/warnings/glob-coverage.ts'
 import { compileGlob } from '../../../../shared/base/glob.ts'
@@ -19,7 +19,7 @@ test.each([
   expect(isCovered(glob, others)).toBe(expected)
 })
 
-test('agrees with the matcher on all short names', () => {
+test('agrees with the matcher on all short names', async () => {
   const namesOf = (length: number): string[] =>
     length === 0
       ? ['']
@@ -27,7 +27,7 @@ test('agrees with the matcher on all short names', () => {
   const names = [1, 2, 3, 4, 5, 6].flatMap(namesOf)
   const tokens = fc.constantFrom('a', 'b', '*', '?', '[ab]', '[^a]')
   const globs = fc.array(tokens, { minLength: 1, maxLength: 3 }).map((parts) => parts.join(''))
-  fc.assert(
+  await fc.assert(
     fc.property(globs, fc.array(globs, { maxLength: 3 }), (glob, others) => {
       const [own, compiled] = [compileGlob(glob), others.map((other) => compileGlob(other))]
       const matched = names.filter((name) => own.matches(name))

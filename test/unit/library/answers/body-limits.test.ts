@@ -1,5 +1,5 @@
 import { safeValidateUIMessages } from 'ai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { asJson } from '../../../../server/library/answers/application.ts'
 import { checkText, checkValue } from '../../../../server/library/answers/body-limits.ts'
@@ -53,7 +53,7 @@ test.each([
   expect(parse).not.toHaveBeenCalledWith(text)
 })
 
-test('accepts any JSON with exactly the allowed number of values', () => {
+test('accepts any JSON with exactly the allowed number of values', async () => {
   const property = fc.property(fc.json(), (text) => {
     let values = 0
     JSON.parse(text, () => values++)
@@ -62,7 +62,7 @@ test('accepts any JSON with exactly the allowed number of values', () => {
     checkValue([JSON.parse(text)], values + 1)
     expect(() => checkValue([JSON.parse(text)], values)).toThrow('JSON values')
   })
-  fc.assert(property, { seed: 1, numRuns: 300 })
+  await fc.assert(property, { seed: 1, numRuns: 300 })
 })
 
 test.each([
@@ -82,7 +82,7 @@ test.each([
   }
 })
 
-test('copies a chat as JSON does, without serializing its text', () => {
+test('copies a chat as JSON does, without serializing its text', async () => {
   const anything = fc.anything({
     withBoxedValues: true,
     withDate: true,
@@ -93,7 +93,11 @@ test('copies a chat as JSON does, without serializing its text', () => {
   const property = fc.property(anything, (value) => {
     expect(asJson([value])).toStrictEqual(JSON.parse(JSON.stringify([value])))
   })
-  fc.assert(property, { seed: 1, numRuns: 300, examples: [[JSON.parse('{"__proto__":{"a":-0}}')]] })
+  await fc.assert(property, {
+    seed: 1,
+    numRuns: 300,
+    examples: [[JSON.parse('{"__proto__":{"a":-0}}')]],
+  })
   const stringify = vi.spyOn(JSON, 'stringify')
   onTestFinished(() => stringify.mockRestore())
   asJson(JSON.parse(chat(message(TEXT))))

@@ -3,8 +3,14 @@ import { expect, test } from 'vitest'
 import { reportUnawaited } from '../../../../shared/base/unawaited.ts'
 
 test.each([
-  ['ignored', async (promise) => void promise, 'reported'],
-  ['awaited', async (promise) => void (await promise), 'thrown'],
+  ['ignored', async () => {}, 'reported'],
+  [
+    'awaited',
+    async (promise) => {
+      await promise
+    },
+    'thrown',
+  ],
   ['returned', async (promise) => promise, 'thrown'],
   ['combined', (promise) => Promise.all([promise, setImmediate()]), 'thrown'],
   ['chained', (promise) => promise.finally(() => {}), 'thrown'],

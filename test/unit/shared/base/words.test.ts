@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import {
   escapeInvisible,
@@ -71,11 +71,11 @@ describe('quoting a word', () => {
     expect(quoteWord(word)).toBe(quoted)
   })
 
-  test('what is quoted is read back as it was, whatever its bytes', () => {
+  test('what is quoted is read back as it was, whatever its bytes', async () => {
     const word = fc
       .array(fc.integer({ min: 0, max: 255 }))
       .map((bytes) => String.fromCharCode(...bytes))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(word), (words) => {
         expect(splitWords(words.map(quoteWord).join(' '))).toEqual(words)
       }),

@@ -35,7 +35,7 @@ const EC521 = generateKeyPairSync('ec', { namedCurve: 'P-521' })
 const ED = generateKeyPairSync('ed25519')
 
 function pemOf(key: KeyObject): string {
-  return key.export({ type: key.type === 'public' ? 'spki' : 'pkcs8', format: 'pem' }) as string
+  return key.export({ type: key.type === 'public' ? 'spki' : 'pkcs8', format: 'pem' })
 }
 
 describe('createMint', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { authorize } from '../../../../server/acl/authorize.ts'
 import {
@@ -96,7 +96,7 @@ test.each(['fix', 'wider-fix'] as const)(
   'an explanation agrees with the check, and each %s, carried out in turn, leads to what was asked',
   async (field) => {
     await fc.assert(
-      fc.asyncProperty(claims, rules, ceiling, command, async (asked, role, bound, line) => {
+      fc.property(claims, rules, ceiling, command, async (asked, role, bound, line) => {
         const { authenticator, roles: users, clock } = testAuthenticator()
         const revocations = new RevocationTable({ scheduler: testScheduler(), clock })
         const explainer = new TokenExplainer({

@@ -349,7 +349,13 @@ describe('The log file', () => {
 
   test('shares one fsync among records that come together', async () => {
     let syncs = 0
-    const table = await opened(broken({ sync: () => void syncs++ }))
+    const table = await opened(
+      broken({
+        sync: () => {
+          syncs++
+        },
+      }),
+    )
     syncs = 0
     const done = await Promise.all(Array.from({ length: 50 }, (_, i) => revoke(table, `s${i}`)))
     expect(done.every(Boolean)).toBe(true)

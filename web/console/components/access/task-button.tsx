@@ -69,7 +69,9 @@ function TaskDialog(props: TaskProps & { readonly onClose: () => void }) {
   const submit = async (): Promise<void> => {
     setIsSending(true)
     // Built again, so that a cutoff covers the tokens issued while the dialog was open.
-    const isDone = await run(async () => void (await send(await task.command(input, send))))
+    const isDone = await run(async () => {
+      await send(await task.command(input, send))
+    })
     setIsSending(false)
     props.onSent()
     if (!isDone) return

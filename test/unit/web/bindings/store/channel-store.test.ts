@@ -28,7 +28,9 @@ function lines(source = NEWS): { store: ChannelStore<string, string[]>; told: ()
   const store = new ChannelStore<string, string[]>(client, source, [])
   store.reaction = { reduce: (value, message) => [...value, message.data] }
   let count = 0
-  store.subscribe(() => void count++)
+  store.subscribe(() => {
+    count++
+  })
   return { store, told: () => count }
 }
 

@@ -152,7 +152,13 @@ describe('a buffer that is full', () => {
   test('is not used where a handler takes the messages', async () => {
     const { server, client } = await online()
     let count = 0
-    const news = client.subscribe('news', () => void count++, { buffer: { messages: 1 } })
+    const news = client.subscribe(
+      'news',
+      () => {
+        count++
+      },
+      { buffer: { messages: 1 } },
+    )
     server.socket.confirm('subscribe', 'news')
     say(server, 'a', 'b', 'c')
     expect([count, news.dropped]).toEqual([3, 0])
