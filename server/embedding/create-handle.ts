@@ -5,7 +5,7 @@ import { emitMethod } from '../library/emit.ts'
 import { backendOf } from '../api/methods.ts'
 import { toByteString } from '../base/byte-string.ts'
 import { PeerLog, shown, type LineLog } from '../base/log.ts'
-import { hookPatternCheck } from '../config/warnings/rule-warnings.ts'
+import { checkHookPattern, rulesOf } from '../config/warnings/rule-warnings.ts'
 import { IN_APPLICATION } from '../hook/hook.ts'
 import type { HttpHost } from '../http/http-host.ts'
 import type { Tracing } from '../http/tracing.ts'
@@ -19,7 +19,7 @@ export function handleOf(
   log: LineLog,
   families: readonly Family[] | undefined,
 ): RespcastMethods {
-  const checkPattern = hookPatternCheck(core.config, families)
+  const patterns: string[] = []
   const operations = backendOf(core, log, families)
   const peerLog = new PeerLog(log, core.clock)
   const report = (error: unknown): void =>
@@ -34,7 +34,9 @@ export function handleOf(
     position: positionMethod(core, operations),
     onPublish: (pattern, hook) => {
       checkOnPublish(pattern, hook)
-      const warning = checkPattern(pattern)
+      const lines = rulesOf(core.config, 'publish-hook')
+      const warning = checkHookPattern(pattern, patterns, families, lines)
+      patterns.push(pattern)
       if (warning !== undefined) log.warn({ hook: pattern }, warning)
       core.hooks.add(toByteString(pattern), IN_APPLICATION, hook)
     },

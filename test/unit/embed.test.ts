@@ -405,12 +405,10 @@ test('a mistaken pattern of publish-hook or onPublish is reported', async () => 
     { 'publish-hook': 'chat: http://127.0.0.1:1/' },
     fastify({ loggerInstance: log }),
   )
-  for (const pattern of ['room:', 'room:*', 'room:7', '\ud83d*'])
-    app.respcast.onPublish(pattern, () => undefined)
+  for (const pattern of ['room:', 'room:*']) app.respcast.onPublish(pattern, () => undefined)
+  expect(() => app.respcast.onPublish('room:7', () => undefined)).toThrow('never applies')
   expect(lines.map(({ msg }) => msg)).toEqual([
     expect.stringMatching(/^'publish-hook chat: .* looks like a prefix/),
     expect.stringContaining("onPublish('room:') looks like a prefix"),
-    expect.stringContaining("onPublish('room:7') never applies"),
-    expect.stringContaining('lone surrogate'),
   ])
 })

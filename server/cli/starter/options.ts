@@ -1,3 +1,4 @@
+import { hasParameter } from '../../../shared/protocol/hook/pattern.ts'
 import { toByteString } from '../../base/byte-string.ts'
 import { findDirective, type Directive } from '../../config/directives.ts'
 import { readList } from '../../config/lists.ts'
@@ -106,6 +107,8 @@ function problemOfRules(
       const items = readList(pattern)
       if (typeof items === 'string') return `${flag}: ${items}`
       if (items[0] !== pattern) return `${flag}: write only the patterns, separated by commas`
+      if (hasParameter(pattern) && !channels.includes(pattern))
+        return `${flag}: ${pattern} is a template, and a separate server knows only globs. Write * for each parameter, as in room:*. If the braces are a hash tag, add the pattern to --channels too`
       if (!concernsChannels(toByteString(pattern), channels.map(toByteString)))
         return `${flag}: no page could use ${pattern}. Add it to --channels`
     }

@@ -1,9 +1,10 @@
-import { sampleOf, type Family } from '../../library/channels/family.ts'
+import { isParameter, sampleOf, type Family } from '../../library/channels/family.ts'
 import { needsSender } from '../../library/channels/rules.ts'
 import { hasLoneSurrogate, LONE_SURROGATE } from '../../../shared/base/bytes.ts'
 import { compileGlob, sampleOfGlob } from '../../../shared/base/glob.ts'
-import { templateOf } from '../../../shared/protocol/hook/pattern.ts'
+import { hasParameter, templateOf } from '../../../shared/protocol/hook/pattern.ts'
 import { fromByteString, toByteString } from '../../base/byte-string.ts'
+import { RespcastError } from '../../base/errors.ts'
 import { shown } from '../../base/log.ts'
 import { readHistoryRule } from '../history-rules.ts'
 import { isCovered } from './glob-coverage.ts'
@@ -23,7 +24,7 @@ const SHADOW_REMEDIES = {
   history: 'The first matching rule applies: put the more specific rule first, or remove one.',
   presence: 'Remove one of them.',
   'publish-hook':
-    'Only the first matching hook is called: put the more specific one first, or remove one.',
+    'Only the first matching hook is called: put the more specific one first, or join them into one.',
 } as const
 
 /** Lists the channel globs that match nothing useful, and the `history`, `presence` and `publish-hook` lines that can never apply. */
@@ -33,7 +34,7 @@ export function ruleWarnings(settings: Settings, families: readonly Family[] = [
       const earlier = rules.slice(0, at)
       const text =
         directive === 'publish-hook'
-          ? hookProblem(rule, earlier, families, 'line')
+          ? (deadHook(rule, earlier, families) ?? doubtfulHook(rule, families, 'line'))
           : (globProblem(rule, 'rule') ?? shadowProblem(rule, earlier, SHADOW_REMEDIES[directive]))
       return text === undefined ? [] : { directive, text }
     }),
@@ -54,51 +55,87 @@ function senderWarnings(settings: Settings, families: readonly Family[]): ValueW
   })
 }
 
-/** Returns a check for the pattern of each `onPublish` call, as if it were a further `publish-hook` line. The check returns a warning, if any. */
-export function hookPatternCheck(
-  settings: Settings,
+/**
+ * Checks the pattern of an `onPublish` call.
+ *
+ * @param earlier The patterns of the calls before it.
+ * @param lines The `publish-hook` lines, which come first.
+ * @returns A warning if the hook can run, but perhaps not as meant.
+ * @throws RespcastError `ERR_CONFIG` if it cannot.
+ */
+export function checkHookPattern(
+  pattern: string,
+  earlier: readonly string[],
   families: readonly Family[] = [],
-): (pattern: string) => string | undefined {
-  const rules = rulesOf(settings, 'publish-hook')
-  return (pattern) => {
-    const glob = toByteString(pattern)
-    const rule = { glob, label: `onPublish(${quoted(glob)})` }
-    if (hasLoneSurrogate(pattern)) return `${rule.label} ${LONE_SURROGATE}.`
-    const text = hookProblem(rule, rules, families, 'call')
-    rules.push(rule)
-    return text
+  lines: readonly Rule[] = [],
+): string | undefined {
+  const ruleOf = (text: string): Rule => {
+    const glob = toByteString(text)
+    return { glob, label: `onPublish(${quoted(glob)})` }
   }
+  const rule = ruleOf(pattern)
+  const problem = hasLoneSurrogate(pattern)
+    ? `${rule.label} ${LONE_SURROGATE}.`
+    : deadHook(rule, [...lines, ...earlier.map(ruleOf)], families)
+  if (problem !== undefined) throw new RespcastError('ERR_CONFIG', problem)
+  return doubtfulHook(rule, families, 'call')
 }
 
-function hookProblem(
+/** Says why a hook never gets the messages that it is meant for. It must not guess: `onPublish` throws it. */
+function deadHook(
   rule: Rule,
   earlier: readonly Rule[],
   families: readonly Family[],
-  howMany: string,
 ): string | undefined {
-  const remedy = SHADOW_REMEDIES['publish-hook']
-  const templates = families.map(({ template }) => toByteString(template))
+  const templates = templatesOf(families)
   const template = templateOf(rule.glob, templates)
-  if (template !== undefined && template !== rule.glob) {
+  const { isLiteral } = compileGlob(rule.glob)
+  if (template === undefined && isMeantAsTemplate(rule.glob, families)) {
     return (
-      `${rule.label} applies to the channels of ${quoted(template)}, except those with another hash tag. ` +
-      'Write the template as it is declared, or put a backslash before each brace that you mean literally.'
+      `${rule.label} is none of the declared templates: ${templates.map(quoted).join(', ')}. ` +
+      'Write one of them or a glob such as room:*, or put a backslash before each brace that you mean literally.'
     )
   }
-  // A template takes only the names with its number of segments.
-  const segments = (glob: string): number => glob.split(':').length
-  const isBounded = template !== undefined || compileGlob(rule.glob).isLiteral
+  if (isCovered(rule.glob, [])) return globProblem(rule, 'rule')
+  // A template takes only the names with its number of segments, and no empty one.
+  const segments = rule.glob.split(':')
+  const isBounded = isLiteral && !segments.includes('')
   const asGlob = (each: Rule): Rule => {
     const family = families[templates.indexOf(each.glob)]
-    return family && isBounded && segments(each.glob) === segments(rule.glob)
+    return isBounded && family?.segments.length === segments.length
       ? { ...each, glob: toByteString(family.glob) }
       : each
   }
-  const problem = template === undefined ? globProblem(rule, 'rule', howMany) : undefined
-  if (problem === undefined) return shadowProblem(asGlob(rule), earlier.map(asGlob), remedy)
-  return templates.length > 0 && rule.glob.includes('{')
-    ? `${problem} It is none of the declared templates: ${templates.map(quoted).join(', ')}.`
-    : problem
+  const remedy = SHADOW_REMEDIES['publish-hook']
+  // With other parameter names, it takes a part of its template's channels.
+  const widest = earlier.some(({ glob }) => glob === rule.glob) ? rule.glob : template
+  return shadowProblem(asGlob({ ...rule, glob: widest ?? rule.glob }), earlier.map(asGlob), remedy)
+}
+
+/** Braces in a glob may be a Cluster hash tag, unless they hold the name of a declared parameter. */
+function isMeantAsTemplate(glob: string, families: readonly Family[]): boolean {
+  const unescaped = fromByteString(glob).replaceAll(/\\./gs, '\u00b7')
+  const isNamed = (segment: string): boolean => isParameter(segment) && unescaped.includes(segment)
+  const isWhole = compileGlob(glob).isLiteral && hasParameter(unescaped)
+  return families.some(({ segments }) => isWhole || segments.some(isNamed))
+}
+
+function doubtfulHook(
+  rule: Rule,
+  families: readonly Family[],
+  howMany: string,
+): string | undefined {
+  const template = templateOf(rule.glob, templatesOf(families))
+  if (template === undefined) return globProblem(rule, 'rule', howMany)
+  if (template === rule.glob) return undefined
+  return (
+    `${rule.label} applies to the channels of ${quoted(template)}, except those with another hash tag. ` +
+    'Write the template as it is declared, or put a backslash before each brace that you mean literally.'
+  )
+}
+
+function templatesOf(families: readonly Family[]): string[] {
+  return families.map(({ template }) => toByteString(template))
 }
 
 /** The lines of a directive that begins with a glob. */

@@ -4,6 +4,7 @@ import type { PublishHook } from '../../../shared/protocol/hook/publish-hook.ts'
 import type { Warn } from '../../library/channels/decide.ts'
 import type { Family } from '../../library/channels/family.ts'
 import { stoppedError } from '../../api/in-process.ts'
+import { checkHookPattern } from '../../config/warnings/rule-warnings.ts'
 import { configOf } from '../config.ts'
 import { EXPECTS_PROXY } from '../expected-proxy.ts'
 import { publicAddressOf } from '../host/listener.ts'
@@ -26,6 +27,7 @@ const REPLACED =
 
 interface Declared extends Declaration {
   readonly options: EmbeddedOptions
+  readonly families: readonly Family[]
   readonly templates: string
   /** With its final slash. */
   readonly prefix: string
@@ -72,6 +74,7 @@ export class Host {
     const templates = families.map(({ template }) => template).join(' ')
     this.#declared = {
       options: { ...given, [EXPECTS_PROXY]: isDevelopment() } as EmbeddedOptions,
+      families,
       templates,
       prefix: (given.prefix ?? DEFAULT_PREFIX).replace(/\/?$/, '/'),
       hooks: new Map(),
@@ -88,12 +91,14 @@ export class Host {
     else this.#startUnlessLazy()
   }
 
-  /** Adds a hook to the declaration. As with `attach`, the first of a pattern applies, unless an edit brings another. */
+  /** Adds a hook to the declaration. In development, an edit may replace it. @throws RespcastError It could never run. */
   addHook(pattern: string, hook: PublishHook): void {
-    const { hooks } = this.#declared
-    const isNew = !hooks.has(pattern)
-    if (isNew || isDevelopment()) hooks.set(pattern, hook)
-    if (isNew) this.#instance?.addHook(pattern)
+    const { hooks, families } = this.#declared
+    if (!(hooks.has(pattern) && isDevelopment())) {
+      checkHookPattern(pattern, [...hooks.keys()], families)
+      this.#instance?.addHook(pattern)
+    }
+    hooks.set(pattern, hook)
   }
 
   /** Runs a call once Respcast has started. Calls keep their order. */

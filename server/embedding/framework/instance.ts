@@ -58,12 +58,18 @@ export class Instance {
     const { config, history } = parts.gateway.core
     const firstPosition = config.text('upstream') ? undefined : formatPosition(history.head)
     const running = (this.running = { ...parts, firstPosition })
-    // Before the next timer, when pages' messages begin to pass.
-    for (const pattern of hooks.keys()) this.addHook(pattern)
+    try {
+      // Before the next timer, when pages' messages begin to pass.
+      for (const pattern of hooks.keys()) this.addHook(pattern)
+    } catch (error) {
+      this.running = undefined
+      await running.stop()
+      throw error
+    }
     return running
   }
 
-  /** Applies a hook of the declaration. Before the start, that happens by itself. */
+  /** Applies a hook of the declaration. Before the start, that happens by itself. @throws RespcastError A `publish-hook` line shadows it. */
   addHook(pattern: string): void {
     const { hooks } = this.#declaration
     this.running?.methods.onPublish(pattern, (message) => hooks.get(pattern)?.(message))

@@ -21,6 +21,11 @@ export function templateOf(pattern: string, templates: readonly string[]): strin
   )
 }
 
+/** Reports whether a pattern has a segment that could be a template's parameter. */
+export function hasParameter(pattern: string): boolean {
+  return pattern.split(':').some((segment) => LIKE_PARAMETER.test(segment))
+}
+
 /** @param templates The declared ones. If they are unknown, any pattern that looks like a template counts as one. */
 export function hookMatcher(pattern: string, templates?: readonly string[]): HookMatcher {
   // As a glob, `*` does not match the empty channel, but a token with `*` may publish there.

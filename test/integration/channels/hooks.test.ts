@@ -161,7 +161,6 @@ test.each([
   ['späce:{id}', ['späce:7', 'späce:{eu}'], []],
   ['späce:{id}:chat', ['späce:7:chat'], []],
   ['späce:{spaceId}', ['späce:7'], ["applies to the channels of 'späce:{id}'"]],
-  ['other:{id}', ['other:{id}'], ["none of the declared templates: 'späce:{id}'"]],
   ['{eu}:*', ['{eu}:7'], []],
 ])('the hook of %s gets %j, as a function or a line', async (pattern, names, texts) => {
   for (const isLine of [false, true]) {
@@ -182,15 +181,12 @@ test.each([
 })
 
 test.each([
-  ['späce:{id}', 'späce:{id}:chat', 0],
-  ['späce:{id}', 'späce:{id}', 1],
-  ['späce:{id}', 'späce:7', 1],
-  ['späce:*', 'späce:{id}', 1],
-])('after a hook for %s, one for %s causes %i warnings', async (first, second, count) => {
+  ['späce:{id}', 'never applies'],
+  ['späces:{id}', "none of the declared templates: 'späce:{id}'"],
+])('a further hook for %s throws, and changes nothing', async (pattern, text) => {
   const { respcast, post, warnings } = await start(spaces)
-  for (const pattern of [first, second]) respcast.onPublish(pattern, () => {})
-  await post('späce:7', '1')
-  expect(aboutPatterns(warnings)).toEqual(
-    Array(count).fill(expect.stringContaining('never applies')),
-  )
+  respcast.onPublish('späce:{id}', () => ({ reject: 'first' }))
+  expect(() => respcast.onPublish(pattern, () => {})).toThrow(text)
+  expect(await post('späce:7', '1')).toContain('first')
+  expect(aboutPatterns(warnings)).toEqual([])
 })

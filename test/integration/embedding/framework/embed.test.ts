@@ -140,6 +140,25 @@ describe('a module that calls embed', () => {
     expect(() => respcast.onPublish('room:*')).toThrow('needs a channel pattern')
     expect(() => respcast.consume([])).toThrow('must be a channel name')
   })
+
+  test.each(['production', 'development'])('throws at once for a dead hook in %s', (mode) => {
+    vi.stubEnv('NODE_ENV', mode)
+    const { respcast, hasState } = application()
+    const adding = (pattern) => () => respcast.onPublish(pattern, () => undefined)
+    adding('room:{id}')()
+    expect(adding('room:7')).toThrow('never applies')
+    expect(adding('rooms:{id}')).toThrow('none of the declared templates')
+    expect(hasState()).toBe(false)
+  })
+
+  test('outside development, a later hook does not replace the first', async () => {
+    const { respcast, page, kept } = application()
+    respcast.onPublish('room:{id}', () => ({ payload: '"first"' }))
+    const { client } = await page(await listen())
+    expect(() => respcast.onPublish('room:{id}', () => undefined)).toThrow('never applies')
+    await client.publish('room:1', 'a')
+    expect(await kept()).toEqual(['"first"'])
+  })
 })
 
 describe.each(['before', 'after'])('with a server that listens %s the call', (order) => {
@@ -395,6 +414,26 @@ test('a port for Redis clients opens with the server, before any use', async () 
   const redis = await vi.waitFor(() => connectRaw(port), 15_000)
   await redis.assertReply(['PUBLISH', 'room:1', '"job"'], ':0\r\n')
   expect(await kept()).toEqual(['"job"'])
+})
+
+describe('a hook that a publish-hook line shadows', () => {
+  const directives = { 'publish-hook': 'room:* http://127.0.0.1:1/' }
+
+  test('fails the start, which releases the folder', async () => {
+    const { respcast, warnings } = application({ directives })
+    respcast.onPublish('room:{id}', () => undefined)
+    await expect(respcast.publish('room:1', 'a')).rejects.toThrow('never applies')
+    await expect.poll(warnings).toEqual([expect.stringContaining('Respcast cannot start')])
+    await (await attach(createServer(), { channels })).close()
+  })
+
+  test('throws after the start, and is not kept for the next one', async () => {
+    const { respcast } = application({ directives })
+    await respcast.publish('room:1', 'a')
+    expect(() => respcast.onPublish('room:{id}', () => undefined)).toThrow('never applies')
+    await respcast.close()
+    await expect(respcast.publish('room:1', 'b')).resolves.toBe(0)
+  })
 })
 
 describe('after an edit', () => {

@@ -92,6 +92,7 @@ test.each([
   [['--history', 'room:* count lots'], /^--history: /],
   [['--presence', 'room:*\nport 1'], /control characters/],
   [['--hook', 'room:*'], /^--hook: /],
+  [['--hook', `room:{id}=${HOOK}`], /is a template/],
   [['folder', '--env'], /no folder/],
 ])('%j is rejected', async (args, reason) => {
   const { errors } = await commandHere(['init', ...args])

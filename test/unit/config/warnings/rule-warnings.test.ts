@@ -1,5 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { ruleWarnings } from '../../../../server/config/warnings/rule-warnings.ts'
+import { checkHookPattern, ruleWarnings } from '../../../../server/config/warnings/rule-warnings.ts'
+import { familiesOf } from '../../../../server/library/channels/family.ts'
+import { defineChannels } from '../../../../server/library/index.ts'
 import { configOf, configOfFile } from '../support.ts'
 
 const textsOf = (...args: Parameters<typeof configOfFile>): string[] =>
@@ -104,4 +106,44 @@ describe('a channel permission of a user line', () => {
     '%j is not reported',
     (line) => expect(textsOf(`user ${line}`)).toEqual([]),
   )
+})
+
+describe('the pattern of onPublish', () => {
+  const families = familiesOf(defineChannels({ 'room:{id}': {}, 'room:{id}:chat': {} }))
+
+  test.each([
+    ['room:{id}', ['room:{id}'], 'never applies'],
+    ['room:{id}', ['room:*'], 'never applies'],
+    ['room:7', ['room:{id}'], 'never applies'],
+    ['room:{name}', ['room:{id}'], 'never applies'],
+    ['room:{name}', ['room:{name}'], 'never applies'],
+    ['my room', ['my room'], 'never applies'],
+    ['rooms:{id}', [], 'none of the declared'],
+    ['rooms:{name}', [], 'none of the declared'],
+    ['room:{id}:*', [], 'none of the declared'],
+    ['room/{id}', [], 'none of the declared'],
+    ['room:[]', [], 'character class|matches no channel'],
+    ['\ud83d*', [], 'lone surrogate'],
+  ])('%j after %j is an error', (pattern, earlier, text) => {
+    expect(() => checkHookPattern(pattern, earlier, families)).toThrow(
+      expect.objectContaining({ code: 'ERR_CONFIG', message: expect.stringMatching(text) }),
+    )
+  })
+
+  test.each([
+    ['room:{id}:chat', ['room:{id}']],
+    ['room:*', ['room:{id}', 'room:{id}:chat']],
+    ['room:{id}', ['room:7']],
+    ['room:', ['room:{id}']],
+    ['room:{us}', ['room:{eu}']],
+    ['granted:*', []],
+    ['orders:{eu}:*', []],
+    [String.raw`orders:\{id\}`, []],
+  ])('%j after %j can run', (pattern, earlier) => {
+    expect(() => checkHookPattern(pattern, earlier, families)).not.toThrow()
+  })
+
+  test('without declared channels, braces may be a hash tag', () => {
+    expect(checkHookPattern('orders:{eu}', [])).toContain('has a placeholder')
+  })
 })
