@@ -6,6 +6,7 @@ import { PLATFORM_TAGS } from './test/support/tier-reporter.ts'
 type Options = NonNullable<TestProjectInlineConfiguration['test']>
 
 const PREPARE = 'test/support/prepare-tier.ts'
+const SEED = 'test/support/property-seed.ts'
 
 /** A part of a tier. docs/internals/testing.md says which tests belong where. */
 function project(name: string, folders: string[], options: Options = {}) {
@@ -13,7 +14,7 @@ function project(name: string, folders: string[], options: Options = {}) {
     name,
     include: folders.map((folder) => `test/${folder}/**/*.test.ts`),
     globalSetup: PREPARE,
-    setupFiles: 'test/support/property-seed.ts',
+    setupFiles: [SEED, ...(name.startsWith('release:') ? [] : ['test/support/own-folder.ts'])],
     tags: PLATFORM_TAGS,
     // Many tests embed a server with a setup mistake. Those that check its warning spy on `emitWarning`.
     execArgv: ['--disable-warning=RespcastWarning'],
