@@ -34,7 +34,7 @@ export function storedSecret(tokenLog: string, log: Logger): string | undefined 
 /** Replaces the stored secret. Call it while the folder is locked. */
 export function storeSecret(tokenLog: string, secret: string, log: Logger): void {
   try {
-    for (const path of filesOf(tokenLog)) rmSync(path)
+    forgetSecret(tokenLog)
     // The random name keeps it from a static file server that exposes the folder by mistake.
     const name = prefixOf(tokenLog) + randomBytes(16).toString('hex')
     createFileNow(join(dirname(tokenLog), name), [Buffer.from(secret)])
@@ -44,6 +44,11 @@ export function storeSecret(tokenLog: string, secret: string, log: Logger): void
       'cannot store the generated secret, so pages need new tokens after a restart',
     )
   }
+}
+
+/** Deletes the stored secret, if there is one. */
+export function forgetSecret(tokenLog: string): void {
+  for (const path of filesOf(tokenLog)) rmSync(path)
 }
 
 function filesOf(tokenLog: string): string[] {

@@ -3,12 +3,15 @@
 
 import { copyFileSync, existsSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { systemClock } from '../../base/clock.ts'
 import { RespcastError } from '../../base/errors.ts'
 import type { Logger } from '../../base/log.ts'
 import { savesHistory } from '../../config/files.ts'
 import type { Settings } from '../../config/settings.ts'
 import { TOKENS } from '../../config/tables/tokens.ts'
 import { SNAPSHOT_NAME } from '../../history/snapshot/snapshot-file.ts'
+import { beginningAt } from '../../token/revoke/beginning.ts'
+import { forgetSecret } from '../generated-secret.ts'
 import { auditFilesOf } from './folders.ts'
 import { mergeTokenLogs } from './revocations.ts'
 
@@ -29,8 +32,11 @@ export function takeOverState(config: Settings, folders: readonly string[], log:
     // Two servers must not continue from one snapshot.
     const snapshot = join(from, SNAPSHOT_NAME)
     if (savesHistory(config) && copyIfNew(snapshot, config.inDir(SNAPSHOT_NAME))) rmSync(snapshot)
+    // This place may have lost a newer log, so the copy vouches for no earlier token.
+    forgetSecret(tokenLog)
+    const beginning = beginningAt(systemClock.wallMs())
     // Last, so that a start after a failure tries again.
-    mergeTokenLogs({ tokenLog: logIn(from), audit: [] }, { tokenLog, audit: [] })
+    mergeTokenLogs({ tokenLog: logIn(from), audit: [] }, { tokenLog, audit: [] }, [beginning])
   } catch (cause) {
     const text = `dir: cannot take over the state of ${from}: ${(cause as Error).message}`
     throw new RespcastError('ERR_DATA_DIR', text, { cause, directives: ['dir'] })

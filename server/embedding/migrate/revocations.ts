@@ -21,11 +21,16 @@ interface Side {
 /**
  * Adds the revocations of one token log to another. If one began as a copy of the other, a lift in either applies.
  *
+ * @param more Further entries for the merged log.
  * @returns New ids by old ones, where both logs have used an id.
  */
-export function mergeTokenLogs(from: Side, into: Side): Record<number, number> {
+export function mergeTokenLogs(
+  from: Side,
+  into: Side,
+  more: readonly LogEntry[] = [],
+): Record<number, number> {
   const [source, target] = [read(from), read(into)]
-  const entries: LogEntry[] = [{ op: 'next', id: Math.max(source.nextId, target.nextId) }]
+  const entries: LogEntry[] = [{ op: 'next', id: Math.max(source.nextId, target.nextId) }, ...more]
   const newIds = new Map<number, number>()
   for (const record of target.records.values())
     if (isLifted(record, target, source)) entries.push({ op: 'lift', id: record.id })

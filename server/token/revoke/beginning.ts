@@ -3,6 +3,7 @@
 
 import type { CompiledGrant } from '../grant/grants.ts'
 import type { LoggedLocalState } from './local-state.ts'
+import type { LogEntry } from './log.ts'
 import type { Revocation } from './revocation.ts'
 
 /** In the token log's local state, so that a restart does not bring those tokens back. */
@@ -13,8 +14,12 @@ export const BEGINNING_ID = 0
 
 /** Marks a log that is about to be written for the first time. */
 export function markBeginning(state: LoggedLocalState, nowMs: number): void {
-  if (state.get(KEY) === undefined)
-    state.take({ op: 'local', key: KEY, value: `${Math.floor(nowMs)}` })
+  if (state.get(KEY) === undefined) state.take(beginningAt(nowMs))
+}
+
+/** The log entry of a beginning. */
+export function beginningAt(nowMs: number): Extract<LogEntry, { op: 'local' }> {
+  return { op: 'local', key: KEY, value: `${Math.floor(nowMs)}` }
 }
 
 /** The beginning as a revocation, if a token is older. */

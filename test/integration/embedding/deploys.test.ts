@@ -1,5 +1,6 @@
 // What an embedded server keeps when each release has a new working folder.
 import { once } from 'node:events'
+import { rmSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest'
@@ -17,8 +18,8 @@ beforeEach(() => {
   onTestFinished(() => void vi.unstubAllEnvs())
 })
 
-async function release(options = {}) {
-  workingFolder()
+async function release(options = {}, folder?: string) {
+  workingFolder(folder)
   const server = createServer()
   const respcast = await attach(server, { channels, ...options })
   onTestFinished(() => respcast.close().then(() => server.close().closeAllConnections()))
@@ -69,6 +70,21 @@ test('a token that was signed out stays rejected in the next release', async () 
   await first.respcast.close()
 
   const second = await release({ directives })
+  expect(await second.login(old)).toContain('token expired')
+  expect(await second.login(await second.token())).toContain('OK')
+})
+
+test('an old default folder does not stand in for a lost token log', async () => {
+  const folder = folderWith()
+  await (await release({ directives: { dir: '.' } }, folder)).respcast.close()
+  const directives = { 'jwt-leeway': 0, dir: folderWith() }
+  const first = await release({ directives }, folder)
+  const old = await first.token()
+  await first.respcast.signOut('ann')
+  await first.respcast.close()
+  rmSync(join(directives.dir, 'token.log'))
+
+  const second = await release({ directives }, folder)
   expect(await second.login(old)).toContain('token expired')
   expect(await second.login(await second.token())).toContain('OK')
 })

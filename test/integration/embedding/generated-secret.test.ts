@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { attach } from '../../../server/embed.ts'
 import { defineChannels } from '../../../server/library/index.ts'
+import { workingFolder } from '../../support/application/attached.ts'
 import { folderWith } from '../../support/folder.ts'
 
 const channels = defineChannels({ news: { subscribe: () => true } })
@@ -47,6 +48,15 @@ test.each([
     false,
     true,
   ])
+})
+
+test('there is a new secret if a lost token log is replaced from the default folder', async () => {
+  workingFolder()
+  await mint({})
+  const dir = folderWith({})
+  const token = await mint({ dir })
+  rmSync(join(dir, 'token.log'))
+  expect(await works({ dir }, token)).toBe(false)
 })
 
 test.each([{ 'token-log-file': '' }, { 'jwt-secret': 'x'.repeat(32) }])(

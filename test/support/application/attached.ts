@@ -5,8 +5,7 @@ import { folderWith } from '../folder.ts'
 import { TEST_AUDIENCE, TEST_ISSUER, TEST_SECRET } from '../server.ts'
 
 /** A working folder for this test, and a function that attaches there without `dir`. */
-export function workingFolder() {
-  const folder = folderWith({ secret: TEST_SECRET.toString() })
+export function workingFolder(folder = folderWith({ secret: TEST_SECRET.toString() })) {
   const cwd = vi.spyOn(process, 'cwd').mockReturnValue(folder)
   const warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
   onTestFinished(() => [cwd, warn].forEach((spy) => spy.mockRestore()))
