@@ -14,7 +14,7 @@ function project(name: string, folders: string[], options: Options = {}) {
     name,
     include: folders.map((folder) => `test/${folder}/**/*.test.ts`),
     globalSetup: PREPARE,
-    setupFiles: [SEED, ...(name.startsWith('release:') ? [] : ['test/support/own-folder.ts'])],
+    setupFiles: [SEED, ...(name.startsWith('release:') ? [] : ['test/support/isolate-file.ts'])],
     tags: PLATFORM_TAGS,
     // Many tests embed a server with a setup mistake. Those that check its warning spy on `emitWarning`.
     execArgv: ['--disable-warning=RespcastWarning'],
