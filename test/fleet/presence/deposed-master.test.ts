@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { keySlot } from '../../../server/base/key-slot.ts'
 import { LineConnection } from '../../support/wire/line-connection.ts'
+import { connectRaw } from '../../support/wire/resp-client.ts'
 import { eventually, RealFleet, tokenOf, type Member } from '../../support/upstream/real-fleet.ts'
 import { textOf } from '../../support/topologies/ask-node.ts'
 import { startStableCluster } from '../../support/topologies/cluster.ts'
@@ -84,14 +85,18 @@ test.each([
 test('a change costs no snapshot once its origin is known, and watchers see none', async () => {
   const fleet = await RealFleet.start()
   const { watcher, barrier } = await rooms(fleet)
-  const snapshots = async () =>
-    /cmdstat_hgetall:calls=(\d+)/.exec(
-      textOf(await fleet.upstream.ask('INFO', 'commandstats')),
-    )?.[1]
-  const before = await snapshots()
+  // Leases are renewed with HGETALL too, so the command's statistics would not do.
+  const monitor = await connectRaw(fleet.upstream.port)
+  onTestFinished(() => monitor.destroy())
+  await monitor.assertReply(['MONITOR'], '+OK\r\n')
   await barrier('first')
   await barrier('second')
-  expect(await snapshots()).toBe(before)
+  await fleet.upstream.ask('ECHO', 'end')
+  const lines = []
+  while (!lines.at(-1)?.endsWith('"end"')) lines.push(await monitor.takeLine())
+  const ofRoom = lines.filter((line) => line.includes(`"${KEY}:r:room:mark"`))
+  expect(ofRoom).not.toEqual([])
+  expect(ofRoom.filter((line) => line.includes('"HGETALL"'))).toEqual([])
 
   // Each gateway that connects renews the origin.
   await fleet.add('b', { directives })
