@@ -69,7 +69,12 @@ export async function guideApplication(directives: object, installed?: string) {
 
 /** Runs Node.js until the test ends. Its log is outside the folder. */
 export function startNode(cwd: string, args: string[], env = ENV): Child {
-  const child = new Child([process.execPath, ...args], { cwd, env }, join(folderWith(), 'log'))
+  return startProgram(cwd, [process.execPath, ...args], env)
+}
+
+/** As {@link startNode}, for any executable. */
+export function startProgram(cwd: string, command: string[], env = ENV): Child {
+  const child = new Child(command, { cwd, env }, join(folderWith(), 'log'))
   child.spawn()
   onTestFinished(async ({ task }) => {
     if (task.result?.state === 'fail') console.log(child.log)

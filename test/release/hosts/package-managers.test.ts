@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, inject, test } from 'vitest'
 import { folderWith } from '../../support/folder.ts'
 import { freePort } from '../../support/network/free-port.ts'
 import { pinned, run } from '../../support/programs/packaged.ts'
-import { ENV, guideApplication, PATIENCE, SAVING, startNode } from './guide-application.ts'
+import { ENV, guideApplication, PATIENCE, SAVING, startProgram } from './guide-application.ts'
 
 const tools = folderWith({ 'package.json': '{}' }, afterAll)
 beforeAll(() =>
@@ -30,7 +30,7 @@ test.each(['yarn', 'pnpm'])('%s runs the guide and the command', async (name) =>
     env,
   )
   for (const step of [app.addState, app.expectState]) {
-    const child = startNode(app.folder, [manager, 'node', 'server.mjs'], env)
+    const child = startProgram(app.folder, [manager, 'node', 'server.mjs'], env)
     const pid = await app.started()
     await step().finally(() => process.kill(pid))
     await expect.poll(() => child.exitCode).toBe(0)
@@ -38,7 +38,7 @@ test.each(['yarn', 'pnpm'])('%s runs the guide and the command', async (name) =>
 
   const port = await freePort()
   const flags = `--port 0 --admin-port 0 --http-port ${port} --pidfile pid`.split(' ')
-  const child = startNode(app.folder, [manager, 'respcast', ...flags], env)
+  const child = startProgram(app.folder, [manager, 'respcast', ...flags], env)
   const pid = () => Number(readFileSync(join(app.folder, '.respcast/pid'), 'utf8'))
   await expect.poll(pid, PATIENCE).toBeGreaterThan(0)
   const page = await fetch(`http://127.0.0.1:${port}/`)
