@@ -148,6 +148,8 @@ test('pages of the previous release stay open and right through an upgrade, and 
   await restart(b, current)
   site.backend = backendOf(current, gateways, removed)
   const reloaded = await openPage(shared, a, { share: 'tabs' })
+  // A page that is interrupted before it has a position cannot resume, and reports a gap.
+  await reloaded.evaluate('room.caughtUp')
   for (const user of ['ann', 'bob', 'cy', 'dee']) await site.backend.recheck(user)
   await inPage(reloaded, 'seen[0]').toBe(0)
   await reloaded.close()
