@@ -19,11 +19,12 @@ async function firstFailure(mutant?: GuardMutant): Promise<string | undefined> {
   const transform = (_code: string, id: string) => (id === path ? code : undefined)
   const include = ['test/fleet/guard-matrix.test.ts']
   const vitest = await createVitest(
-    'test',
     {
       root,
       config: false,
       watch: false,
+      // A cached module would bypass the mutant's edit.
+      fsModuleCache: false,
       include,
       bail: 1,
       reporters: [{}],
