@@ -151,7 +151,11 @@ test('pages of the previous release stay open and right through an upgrade, and 
   // A page that is interrupted before it has a position cannot resume, and reports a gap.
   await reloaded.evaluate('room.caughtUp')
   for (const user of ['ann', 'bob', 'cy', 'dee']) await site.backend.recheck(user)
-  await inPage(reloaded, 'seen[0]').toBe(0)
+  // The publisher goes on, so these messages come after the recheck.
+  await inPage(reloaded, 'seen.length').toBeGreaterThan(
+    (await reloaded.evaluate('seen.length')) + 40,
+  )
+  await inPage(reloaded, 'seen.filter((data, at) => data !== at)').toEqual([])
   await reloaded.close()
 
   site.backend = backendOf(previous, gateways, removed)
