@@ -6,21 +6,16 @@ import { folderWith } from '../../support/folder.ts'
 import { freePort } from '../../support/network/free-port.ts'
 import { run } from '../../support/programs/packaged.ts'
 import { askNode } from '../../support/topologies/ask-node.ts'
-import { Child } from '../../support/topologies/child.ts'
 import { startStandalone } from '../../support/topologies/standalone.ts'
 import { installPacked } from '../packages/install-packed.ts'
-import { PATIENCE } from './guide-application.ts'
+import { PATIENCE, startProgram } from './guide-application.ts'
 
 const installed = folderWith({}, afterAll)
 const BUN = [join(installed, 'node_modules/.bin/bun'), '--no-install']
 const ENV = { HOME: installed, DO_NOT_TRACK: '1', RESPCAST_JWT_SECRET: 'c0ffee42'.repeat(4) }
 
 beforeAll(async () => {
-  await installPacked(installed, ['bun@1.5.0'])
-  // Apart, because Hono wants a newer Node.js than the one that may install it.
-  const hono = ['hono@5.0.9', '@hono/node-server@2.2.0']
-  const quiet = ['--prefer-offline', '--no-audit', '--no-fund', '--ignore-scripts']
-  await run(installed, 'npm', ['install', ...quiet, ...hono])
+  await installPacked(installed, ['bun@1.5.0', 'hono@5.0.9', '@hono/node-server@2.2.0'])
   // Its install script puts the binary in place.
   await run(installed, 'npm', ['rebuild', 'bun'])
   copyFileSync(join(import.meta.dirname, 'bun-server.mjs'), join(installed, 'server.mjs'))
@@ -29,12 +24,7 @@ beforeAll(async () => {
 async function startBun(directives: object) {
   const [cwd, port] = [folderWith(), await freePort()]
   const command = [...BUN, join(installed, 'server.mjs'), JSON.stringify({ port, directives })]
-  const child = new Child(command, { cwd, env: ENV }, join(cwd, 'log'))
-  child.spawn()
-  onTestFinished(async ({ task }) => {
-    if (task.result?.state === 'fail') console.log(child.log)
-    await child.kill()
-  })
+  const child = startProgram(cwd, command, ENV)
   const origin = `http://127.0.0.1:${port}`
   await expect.poll(async () => (await fetch(origin)).status, PATIENCE).toBe(200)
   return { child, origin }
