@@ -126,12 +126,13 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
       events: this.#events,
       joined: () => {
         this.#use()
-        this.#serve()
+        // Later, so that the caller can first add listeners, or wait for it.
+        if (this.state.status === 'denied') queueMicrotask(() => this.#serve())
+        else this.#serve()
       },
       access,
-      mode: settings,
+      mode: settings.mode,
       checks: 0,
-      isDenied: () => this.state.status === 'denied',
     }
     this.#subscriptions = new Subscriptions(parts, settings, (key) => this.#rooms?.subscribed(key))
     this.#rooms =
@@ -142,7 +143,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     this.#decoding = {
       events: this.#events,
       codecOf,
-      validated: settings.expectsDeclared ? secondRunWarning() : undefined,
+      validated: settings.mode === 'token' ? undefined : secondRunWarning(),
     }
     this.#sender =
       settings.Sender &&
@@ -440,7 +441,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     const isSending = (channel: string): boolean => this.#sender?.isSending(channel) === true
     const marked = handler === given ? options : { ...options, hasEvents: true }
     const add = (one: Bytes, take: typeof handler, own: SubscribeOptions) =>
-      this.#subscriptions.add(kind, one, take, own, { decode, given, isOwn, isSending })
+      this.#subscriptions.add(kind, one, take, own, { decode, isOwn, isSending })
     return kind === 'channel' && Array.isArray(name)
       ? subscribeToList(add, name, handler, marked)
       : add(name as Bytes, handler, marked)
@@ -456,11 +457,13 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     else this.#settings.owner?.used()
   }
 
-  /** Ends the subscriptions that a stopped client cannot serve. */
-  #serve(): void {
-    const { state } = this
-    if (state.status === 'denied' || state.status === 'closed')
-      for (const registry of this.#registries) registry.reject(errorOf(state))
+  /** Denies or ends the subscriptions that a stopped client cannot serve. @param wasDenied Those of a denied login are `pending` again. */
+  #serve(wasDenied = false): void {
+    // A listener may change the state.
+    for (const registry of this.#registries) {
+      const isStopped = ['denied', 'closed'].includes(this.state.status)
+      if (isStopped || wasDenied) registry.stopped(isStopped ? errorOf(this.state) : undefined)
+    }
   }
 
   /** A stopped client keeps no message: another user may be signed in when it starts again. */
@@ -497,7 +500,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
   }
 
   #enter(state: ConnectionState, before: ConnectionState): void {
-    const { login } = this.#settings
+    const { login, mode, owner } = this.#settings
     if (login && state.status === 'online')
       this.#identity = { user: login.user, expiresAtMs: Infinity }
     this.#isUnused = false
@@ -516,16 +519,13 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
       state.status === 'denied' &&
       /^(revoked|forbidden|signed-out|other-user)$/.test(state.cause.name)
     const bindings = isAboutUser ? this.#handles.filter(({ isBinding }) => isBinding) : []
-    this.#serve()
-    // Only a background attempt leads from `denied` directly to `online`.
-    if (this.#connection.online)
-      for (const registry of this.#registries) registry.restartStranded(before.status !== 'denied')
+    this.#serve(before.status === 'denied')
     if (state.status !== 'denied') return
     const error = errorOf(state)
     // A client must not stop in silence.
     if (this.#events.emit('error', error)) return
     // A status display does not say what is wrong with the application's tokens.
-    if (isHeard && !(this.#settings.printsRejection && state.cause.name === 'unauthorized')) return
+    if (isHeard && (state.cause.name !== 'unauthorized' || (mode === 'token' && !owner))) return
     if (bindings.length === 0) return console.error(error)
     void areHandled(bindings).then((isHandled) => isHandled || console.error(error))
   }
@@ -554,7 +554,10 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
       // Who logs in by password is accepted by the reply.
       if (this.#settings.login || this.#settings.owner?.admits(textOf(first)) === false) return
       const expiresAtMs = this.#environment.clock.wallMs() + Number(second)
-      if (this.#identity?.user !== textOf(first)) this.#forgetReasons()
+      if (this.#identity?.user !== textOf(first)) {
+        if (this.#identity && !this.#connection.admitsOtherUser()) return
+        this.#forgetReasons()
+      }
       this.#identity = { user: textOf(first), expiresAtMs }
       this.#rooms?.signedIn(this.#identity.user)
       this.#connection.tokens.accepted(expiresAtMs)

@@ -72,7 +72,7 @@ export function connect(
   },
 ): unknown {
   const settings = settingsOf(options)
-  const address = settings.isUrlBase ? socketUrl(url, true) : url
+  const address = settings.mode === 'token' ? url : socketUrl(url, true)
   // A lazy client may be created on a server, which has neither a WebSocket nor a page for a relative address.
   if (!settings.lazy) environment.checkAddress?.(address)
   return new RespcastClient(address, settings, environment)

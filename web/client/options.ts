@@ -162,16 +162,16 @@ export const DEFAULT_TIMES = {
 export type Settings = Omit<
   ConnectOptions,
   'appDefaults' | 'authorize' | 'tokenHeaders' | 'tokenCredentials'
-> &
-  Mode & {
-    readonly owner?: Owner | undefined
-    /** @internal Set if a denial may cause a token request. The client does not import it, which keeps it out of the console's bundle. */
-    readonly Policy?: typeof FollowChannels | undefined
-    /** @internal Only the console's client lacks it, and has no `presence` in its type. */
-    readonly Rooms?: typeof Rooms
-    /** @internal Only the console's client lacks it, and has no `publish` in its type. */
-    readonly Sender?: typeof Sender
-  } & Readonly<typeof DEFAULT_TIMES>
+> & {
+  readonly mode: Mode
+  readonly owner?: Owner | undefined
+  /** @internal Set if a denial may cause a token request. The client does not import it, which keeps it out of the console's bundle. */
+  readonly Policy?: typeof FollowChannels | undefined
+  /** @internal Only the console's client lacks it, and has no `presence` in its type. */
+  readonly Rooms?: typeof Rooms
+  /** @internal Only the console's client lacks it, and has no `publish` in its type. */
+  readonly Sender?: typeof Sender
+} & Readonly<typeof DEFAULT_TIMES>
 
 /**
  * Fills in the defaults.
@@ -184,22 +184,10 @@ export function settingsOf(options: ConnectOptions & OwnerOptions): Settings {
   const authorize = authorizerOf(options)
   const token = authorize ?? boundTo(options, options.token)
   const isApp = hasAppDefaults(options)
-  const renewsForChannels = isApp && typeof token === 'function'
-  const owner = options[OWNER]
   // Each is read by name, because a spread skips inherited options, such as the getters of a class.
   return {
     token,
-    isUrlBase: isApp,
-    keepsDenied: isApp,
-    renewsForChannels,
-    restartsForToken: isApp,
-    asksAhead: authorize !== undefined,
-    acceptsRepeat: isApp && !authorize,
-    stopsWhenSignedOut: authorize !== undefined,
-    keepsUser: isApp && !owner,
-    infersSessionEnd: options.appDefaults === true || owner !== undefined,
-    expectsDeclared: isApp,
-    printsRejection: isApp || owner !== undefined,
+    mode: authorize ? 'authorize' : isApp ? 'appDefaults' : 'token',
     debug: boundTo(options, options.debug),
     tokenInBand: options.tokenInBand,
     share: options.share,
@@ -208,11 +196,11 @@ export function settingsOf(options: ConnectOptions & OwnerOptions): Settings {
     codec: options.codec ?? (isApp ? 'json' : undefined),
     resume: options.resume ?? isApp,
     retry: options.retry,
-    Policy: renewsForChannels ? FollowChannels : undefined,
+    Policy: isApp && typeof token === 'function' ? FollowChannels : undefined,
     Rooms,
     Sender,
     lazy: options.lazy,
-    owner,
+    owner: options[OWNER],
     signal: options.signal,
     WebSocket: options.WebSocket,
     reconnect: options.reconnect,

@@ -14,5 +14,9 @@ export function connectByPassword(
   login: Login,
   reconnect: ReconnectOptions,
 ): PasswordClient {
-  return new RespcastClient(url, { ...DEFAULT_TIMES, login, reconnect }, environmentOf())
+  return new RespcastClient(
+    url,
+    { ...DEFAULT_TIMES, mode: 'token', login, reconnect },
+    environmentOf(),
+  )
 }

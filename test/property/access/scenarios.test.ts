@@ -217,29 +217,8 @@ describe.each([
   { status: 400 },
   { status: 200, text: '<html>Sign in' },
 ])('a session that ends with %j', (response) => {
-  const startApp = () => start(['doc:1'], {}, { appDefaults: true })
-
-  test.each(['online', 'rechecked'])(
-    'ends nothing without appDefaults, if the page is %s',
-    async (state) => {
-      const { world, page, client, backend } = await start()
-      world.intercept = () => response
-      if (state === 'rechecked') await finished(backend.recheck('ann'))
-      await pass(1)
-      const waiting = [
-        client.subscribe('doc:2', () => {}).ready,
-        client.publish('form:1', 1, { retry: true }),
-      ]
-      await pass(20)
-      // After 400 or 422, each attempt is repeated without the token to extend.
-      expect(page.requests.length).toBeLessThanOrEqual(11)
-      world.intercept = () => undefined
-      await finished(Promise.all(waiting))
-    },
-  )
-
   test('is shown after a recheck, costs few requests, and the page returns with the session', async () => {
-    const { world, page, client, view, backend } = await startApp()
+    const { world, page, client, view, backend } = await start()
     world.intercept = () => response
     await finished(backend.recheck('ann'))
     await pass(20)
@@ -251,7 +230,7 @@ describe.each([
   })
 
   test('denies a new channel until then, and keeps the live one', async () => {
-    const { world, page, view } = await startApp()
+    const { world, page, view } = await start()
     world.intercept = () => response
     const opened = page.open('doc:2')
     await pass(30)

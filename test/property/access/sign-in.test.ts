@@ -16,7 +16,7 @@ async function afterSignIn() {
   const listen = () => page.client.subscribe('doc:1', ({ data }) => seen.push(data))
   const [view, room] = [listen(), page.client.presence('room:1')]
   await pass(1)
-  expect([page.client.state.status, view.status]).toEqual(['denied', 'ended'])
+  expect([page.client.state.status, view.status, room.status]).toEqual(Array(3).fill('denied'))
   page.user = 'ann'
   const delivered = async () => {
     await pass(1)
@@ -32,7 +32,7 @@ describe('after a sign-in', () => {
     ['retry()', (client) => client.retry()],
     ['connect()', (client) => client.connect()],
     ['disconnect() and connect()', (client) => (client.disconnect(), client.connect())],
-  ])('%s restarts what the denied login ended, with one request', async (_name, act) => {
+  ])('%s continues what the login denied, with one request', async (_name, act) => {
     const { page, client, room, delivered } = await afterSignIn()
     void act(client)
     expect([await delivered(), room.status]).toEqual([['hello'], 'live'])
@@ -44,7 +44,7 @@ describe('after a sign-in', () => {
     page.user = null
     client.retry()
     await pass(1)
-    expect(view.status).toBe('ended')
+    expect(view.status).toBe('denied')
     page.user = 'ann'
     client.retry()
     expect(await delivered()).toEqual(['hello'])
@@ -52,117 +52,42 @@ describe('after a sign-in', () => {
 
   const other = ({ client, seen }) => client.subscribe('doc:1', (each) => seen.push(each.data))
   test.each([
-    ['at once', async (page) => other(page)],
+    ['before it', async (page) => void (other(page), page.client.retry())],
+    ['at once', async (page) => void (page.client.retry(), other(page))],
     ['when it is online', (page) => finished(page.client.connect().then(() => other(page)))],
-    ['much later, with the same code', (page) => pass(60).then(page.listen)],
-    ['with retry()', async ({ view }) => void view.retry()],
-  ])('a page that subscribes again %s gets each message once', async (_when, again) => {
+    ['with the same code', (page) => finished(page.client.connect().then(page.listen))],
+  ])('a second subscription %s leaves the first, and both get each message', async (_when, act) => {
     const page = await afterSignIn()
-    page.client.retry()
-    await again(page)
-    expect(await page.delivered()).toEqual(['hello'])
-  })
-
-  test.each([2, 32])(
-    'a page that subscribes whenever it has ended gets one copy, after %i s',
-    async (seconds) => {
-      for (const style of ['polling', 'listening']) {
-        const world = new World()
-        const page = world.page(null)
-        const seen = []
-        let view
-        const listen = () => {
-          view = page.client.subscribe('doc:1', ({ data }) => seen.push(data), {
-            on: {
-              status: (now) => style === 'listening' && now === 'ended' && setTimeout(listen, 5000),
-            },
-          })
-        }
-        const poll = () => (view.status === 'ended' && listen(), setTimeout(poll, 5000))
-        listen()
-        if (style === 'polling') poll()
-        await pass(seconds)
-        page.user = 'ann'
-        page.client.retry()
-        await pass(30)
-        world.publish('doc:1', 'hello')
-        await pass(1)
-        expect(seen).toEqual(['hello'])
-        await world.end()
-      }
-    },
-  )
-
-  test('the retry() of another subscription to its channel ends nothing', async () => {
-    const page = await afterSignIn()
-    const awaited = other(page)
-    await expect(awaited.ready).rejects.toThrow('Not signed in')
-    page.client.retry()
-    void awaited.retry()
+    await act(page)
     expect(await page.delivered()).toEqual(['hello', 'hello'])
   })
 
   test.each([
-    ['has seen that it did not end', ({ view }) => view.status, other],
-    ['has seen that, and uses the same code', ({ view }) => view.status, (page) => page.listen()],
-    ['listens to its status', ({ view }) => view.addEventListener('status', () => {}), other],
-    ['retries it', () => {}, (page) => void (other(page), page.view.retry())],
-  ])('another subscriber ends nothing if the page %s', async (_name, before, subscribe) => {
-    const page = await afterSignIn()
-    await finished(page.client.connect())
-    before(page)
-    await pass(0)
-    subscribe(page)
-    expect(await page.delivered()).toEqual(['hello', 'hello'])
-  })
+    ['ready', (view) => view.ready],
+    ['caughtUp', (view) => view.caughtUp],
+    ['a loop', (view) => view[Symbol.asyncIterator]().next()],
+  ])(
+    '%s has rejected, and its subscription continues only after its retry()',
+    async (_name, wait) => {
+      const page = await afterSignIn()
+      const awaited = other(page)
+      await expect(wait(awaited)).rejects.toThrow('Not signed in')
+      await finished(page.client.connect())
+      expect(awaited.status).toBe('ended')
+      void awaited.retry()
+      expect(await page.delivered()).toEqual(['hello', 'hello'])
+    },
+  )
 
-  test('another subscriber ends nothing in the tick in which the page has checked it', async () => {
-    const page = await afterSignIn()
-    await finished(page.client.connect().then(() => page.view.status !== 'ended' && other(page)))
-    expect(await page.delivered()).toEqual(['hello', 'hello'])
-  })
-
-  test('a page that subscribes again unless it is live gets each message once', async () => {
-    const page = await afterSignIn()
-    await finished(page.client.connect().then(() => page.view.status !== 'live' && page.listen()))
-    expect(await page.delivered()).toEqual(['hello'])
-  })
-
-  test('a page that only shows the status, and subscribes again, gets each message once', async () => {
-    const world = new World()
-    const page = world.page(null)
-    const seen = []
-    const listen = () => {
-      const view = page.client.subscribe('doc:1', ({ data }) => seen.push(data))
-      view.addEventListener('status', () => view.status)
-    }
-    listen()
+  test('a listener that retried each denial has heard one', async () => {
+    const { client, delivered } = await afterSignIn()
+    const codes = []
+    const view = client.subscribe('doc:1', {
+      on: { denied: ({ code }) => (codes.push(code), void view.retry()) },
+    })
     await pass(1)
-    page.user = 'ann'
-    await finished(page.client.connect())
-    await pass(1)
-    listen()
-    await pass(1)
-    world.publish('doc:1', 'hello')
-    await pass(1)
-    expect(seen).toEqual(['hello'])
-  })
-
-  test('a later room with no listeners ends nothing', async () => {
-    const { client, room } = await afterSignIn()
     client.retry()
-    await pass(5)
-    client.presence('room:1', { countOnly: true })
-    await pass(1)
-    expect(room.status).toBe('live')
-  })
-
-  test('a later subscriber with other code ends nothing', async () => {
-    const page = await afterSignIn()
-    page.client.retry()
-    await pass(5)
-    other(page)
-    expect(await page.delivered()).toEqual(['hello', 'hello'])
+    expect([await delivered(), codes]).toEqual([['hello'], ['NOAUTH']])
   })
 
   test('a subscription that was ended meanwhile stays ended', async () => {
@@ -171,6 +96,48 @@ describe('after a sign-in', () => {
     client.retry()
     expect([await delivered(), view.status]).toEqual([[], 'ended'])
   })
+})
+
+test.each([
+  ['removed', (world) => (world.forbidden.add('ann room:1'), world.hosts[0].recheck('ann'))],
+  ['banned', (world) => world.hosts[0].ban('ann')],
+])('the room of a member who is %s is denied and empty', async (_name, remove) => {
+  const world = new World()
+  const [ann, bob] = [world.page('ann'), world.page('bob')]
+  const [view] = [ann.open('room:1'), bob.open('room:1')]
+  const changes = []
+  const room = ann.client.presence('room:1', { on: { change: (change) => changes.push(change) } })
+  await pass(1)
+  expect(room.count).toBe(2)
+  await finished(remove(world))
+  await pass(10)
+  expect([view.status, room.status, room.members.size, room.count]).toEqual([
+    'denied',
+    'denied',
+    0,
+    0,
+  ])
+  expect(changes.at(-1).left).toHaveLength(2)
+})
+
+test.each([
+  ['its token expires', () => pass(3600)],
+  ['it is signed out', (world) => finished(world.hosts[0].signOut('ann')).then(() => pass(5))],
+])("a token function that answers for Bob in Ann's tab is denied when %s", async (_when, act) => {
+  const world = new World()
+  let user = 'ann'
+  const token = () => world.hosts[0].issuer.token(user, { channels: ['doc:1'] })
+  const page = world.page('ann', { token })
+  page.client.on('error', () => undefined)
+  const view = page.open('doc:1')
+  await pass(1)
+  user = 'bob'
+  await act(world)
+  expect(page.client.state).toMatchObject({ status: 'denied', cause: { name: 'other-user' } })
+  expect([page.client.identity.user, view.status]).toEqual(['jwt:ann', 'denied'])
+  page.client.retry()
+  await pass(1)
+  expect([page.client.identity.user, view.status]).toEqual(['jwt:bob', 'live'])
 })
 
 describe.each([

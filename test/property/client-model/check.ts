@@ -68,9 +68,8 @@ function wrongPage(world, page) {
     return `${name}: ${channel} is ${handle.status}, expected ${expected}`
   }
   for (const reader of readers) {
-    const { channel, wasDenied, isLoop, isReplaced, mayBeReplaced } = reader
-    if (isReplaced && reader.isLive) return `${name} gets the messages of ${channel.name} twice`
-    const found = wrong(channel.name, reader, wasDenied, isLoop || mayBeReplaced)
+    const { channel, wasDenied, isLoop } = reader
+    const found = wrong(channel.name, reader, wasDenied, isLoop)
     if (found) return found
     if (reader.isLive && reader.backlog) return `a ${reader.style} reader ${reader.backlog}`
   }

@@ -1,5 +1,5 @@
 /**
- * Every combination of the flags in `web/client/mode.ts`, and both kinds of `token`.
+ * The modes of `web/client/mode.ts`, with each kind of login, and with and without a provider.
  *
  * `source` is where the token comes from. Only `route` gets the page's channels: the others grant all that the user may have.
  */
@@ -9,7 +9,6 @@ export const MODES = {
   'a function': { source: 'function' },
   'a function, appDefaults': { source: 'function', appDefaults: true },
   authorize: { source: 'route' },
-  'authorize, appDefaults': { source: 'route', appDefaults: true },
   'a provider with a function': { source: 'function', isProvider: true },
   'a provider with a function, appDefaults': {
     source: 'function',

@@ -33,9 +33,15 @@ export const CLIENT_MUTANTS: readonly ClientMutant[] = [
     ],
   },
   {
-    name: 'a sign-in does not restart what the denied login ended',
+    name: 'a denied login ends the subscriptions that were never live',
     breaks: /is ended, expected/,
-    edits: [['web/client/registry/stranded.ts', 'isRepeated && signInMs', 'signInMs']],
+    edits: [
+      [
+        'web/client/registry/registry.ts',
+        'handle.isAwaited && !handle.wasReady',
+        '!handle.wasReady',
+      ],
+    ],
   },
   {
     name: 'a tab does not take over the token of its connection',
@@ -45,7 +51,7 @@ export const CLIENT_MUTANTS: readonly ClientMutant[] = [
   {
     name: 'a page stays online after a 401',
     breaks: /online after a 401/,
-    edits: [[ACCESS, 'settings.stopsWhenSignedOut', 'false']],
+    edits: [[ACCESS, "(error) && settings.mode === 'authorize'", '(error) && false']],
   },
   {
     name: 'a failed request is not repeated',

@@ -107,7 +107,10 @@ export class Page {
 
   #watch(kind) {
     const note = this.#world.noter(this, 'room')
-    const on = { status: note, denied: ({ code }) => ((this.wasRoomDenied = true), note(code)) }
+    const on = {
+      status: note,
+      denied: ({ code }) => ((this.wasRoomDenied ||= code !== 'NOAUTH'), note(code)),
+    }
     this.room = this.client.presence('room:1', { countOnly: kind === 'count', on })
   }
 

@@ -33,8 +33,6 @@ export class Reader {
   #credit = 0
   #isTaking = false
   #isCaughtUp = false
-  #statuses: string[] = []
-  readonly #code = crypto.randomUUID()
   /** Records a status or a denial. */
   readonly #note: (event: string) => void
   /** The last message of a `plain` reader, until a gap. */
@@ -43,11 +41,6 @@ export class Reader {
   newest = 0
   /** The server has denied its subscription. */
   wasDenied = false
-  /** When it was last restarted after a denied login. */
-  revivedMs = -Infinity
-  /** The page has subscribed to its channel anew before its restart. Soon afterwards, that may end it too. */
-  isReplaced = false
-  mayBeReplaced = false
 
   constructor(page: Page, channel: Channel, style: Style, from: From, timeline: Timeline, note) {
     this.#note = note
@@ -120,12 +113,8 @@ export class Reader {
       schema: style === 'validating' ? SCHEMA : undefined,
       buffer: { messages: BUFFER, overflow: style === 'dropping' ? 'drop-oldest' : undefined },
       on: {
-        status: (status) => {
-          if (status === 'pending' && this.#statuses.at(-1) === 'ended') this.revivedMs = Date.now()
-          this.#statuses.push(status)
-          this.#note(status)
-        },
-        denied: ({ code }) => ((this.wasDenied = true), this.#note(code)),
+        status: (status) => this.#note(status),
+        denied: ({ code }) => ((this.wasDenied ||= code !== 'NOAUTH'), this.#note(code)),
         gap: (gap) => {
           this.#last = undefined
           if (style !== 'plain') ledger.gap(gap, style === 'dropping')
@@ -137,28 +126,11 @@ export class Reader {
       },
     } as const
     const handler = isLoop ? [] : [({ data }) => this.#take(ledger, data)]
-    // Each reader stands for a component with code of its own.
-    options.on.gap.toString = () => this.#code
     this.#isCaughtUp = this.#isTaking = this.wasDenied = false
-    this.#statuses = []
-    this.revivedMs = -Infinity
-    this.isReplaced = this.mayBeReplaced = false
     this.#last = undefined
-    // Without `resume`, a subscription with a start and one without are separate.
-    const isSame = (other: Reader) =>
-      other.channel === this.channel &&
-      (this.page.setup.resume || (other.style === 'plain') === (style === 'plain'))
-    for (const other of this.page.readers.filter(isSame)) other.#rivaled()
     this.#credit = 0
     this.#subscription = this.page.client.subscribe(this.channel.name, ...handler, options)
     this.#iterator = isLoop ? this.#subscription[Symbol.asyncIterator]() : undefined
-  }
-
-  #rivaled(): void {
-    const isWaiting = this.#statuses.includes('ended') && !this.#statuses.includes('live')
-    const isDenied = this.page.client.state.status === 'denied'
-    this.isReplaced ||= isWaiting && !isDenied && this.status === 'ended'
-    this.mayBeReplaced ||= (isWaiting && !isDenied) || Date.now() - this.revivedMs < 3000
   }
 
   #take(ledger: Ledger, number: number): void {

@@ -136,7 +136,8 @@ export class World {
     // Between two event streams, the denial for a recheck can precede the notice that explains it. The next token ends it.
     const mayBeDenied = () =>
       this.withdrawn.has(name) || (page.setup.sse && this.rechecked.has(name))
-    const isAllowed = () => page.user && !this.wasFaulty && !mayBeDenied()
+    const hasLogin = () => page.user && page.client.state.status !== 'denied'
+    const isAllowed = () => hasLogin() && !this.wasFaulty && !mayBeDenied()
     return (event) => void events.push({ event, isAllowed: isAllowed() })
   }
 

@@ -1,5 +1,6 @@
 import type { RespcastClient } from '../../client/client.ts'
 import type { BindingOptions, Handle } from '../../client/registry/handle.ts'
+import { NO_LOGIN } from '../../client/registry/registry.ts'
 import type { Bytes, Denial, Pause, SubscriptionStatus } from '../../client/types.ts'
 import { denialText } from './error-text.ts'
 import { watchLoginError } from './login-error.ts'
@@ -88,6 +89,9 @@ export abstract class LingeringStore<State extends DenialState> implements Store
     },
   }
 
+  /** The fields to show while the whole client has no access. A provider's client is then `idle`, so its handles are not denied. */
+  protected readonly withoutLogin: Partial<State> = {}
+
   /** The state for the store's own use: reading it does not count for {@link binding}. */
   protected get state(): State {
     return this.#state
@@ -124,16 +128,17 @@ export abstract class LingeringStore<State extends DenialState> implements Store
     const change = (fields: Partial<DenialState>): void => this.change(fields as Partial<State>)
     this.#wasLive ||= status === 'live'
     if (status !== 'pending' && this.#state.paused) change({ paused: undefined })
-    if (status === 'live') change({ status, denial: undefined })
+    const isLoggingIn = status === 'pending' && this.#state.denial?.code === NO_LOGIN
+    if (status === 'live' || isLoggingIn) change({ status, denial: undefined })
     else if (status !== 'ended' || this.#state.status !== 'denied') change({ status })
-    // The client was closed or denied, so nothing is on its way.
+    // The client was closed, so nothing is on its way.
     if (status === 'ended' && isHeld) change({ loading: false })
   }
 
   /** Takes a denial. If a component shows it, the client prints nothing, and the text for people would hide a setup mistake. */
   protected denied(denial: Denial): void {
     this.change({ denial, loading: false } as Partial<State>)
-    if (this.#wasLive && denial.code === 'NOPERM') return
+    if (denial.code === NO_LOGIN || (this.#wasLive && denial.code === 'NOPERM')) return
     void this.binding.rendered?.().then(() => {
       if (this.binding.showsDenial?.()) return warnOfSetup(this.#client as RespcastClient, denial)
     })
@@ -171,7 +176,12 @@ export abstract class LingeringStore<State extends DenialState> implements Store
 
   #observed(): State {
     const loading = this.#state.loading && !this.#loginError
-    const state = { ...this.#state, loading, error: this.#error }
+    const state = {
+      ...this.#state,
+      ...(this.#loginError && this.withoutLogin),
+      loading,
+      error: this.#error,
+    }
     const snapshot = { ...state }
     for (const field of DENIAL_FIELDS) {
       const get = (): unknown => {

@@ -49,6 +49,7 @@ export interface PresenceStoreOptions {
 
 /** The members of one channel as a store, for the bindings of React, Vue and Svelte. */
 export class PresenceStore<Info> extends LingeringStore<PresenceResult<Info>> {
+  protected override readonly withoutLogin: Partial<PresenceResult<Info>>
   readonly #client: AnyClient
   readonly #name: Bytes | null | undefined
   readonly #countOnly: boolean
@@ -65,17 +66,21 @@ export class PresenceStore<Info> extends LingeringStore<PresenceResult<Info>> {
     name: Bytes | null | undefined,
     { enabled = true, countOnly = false, join = false }: PresenceStoreOptions,
   ) {
-    super(client, enabled ? name : undefined, {
-      status: 'pending',
-      members: countOnly ? undefined : new Map(),
+    const empty = {
+      members: countOnly ? undefined : new Map<string, never>(),
       subjects: [],
       count: 0,
+    }
+    super(client, enabled ? name : undefined, {
+      status: 'pending',
+      ...empty,
       denial: undefined,
       paused: undefined,
       loading: true,
       setState: (state, options) => this.#setState(state, options),
       retry: () => this.retry(this.#membership, this.#room),
     })
+    this.withoutLogin = empty
     this.#client = client
     this.#name = enabled ? name : undefined
     this.#countOnly = countOnly

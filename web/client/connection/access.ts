@@ -6,13 +6,13 @@ import { elapsedMs } from '../elapsed.ts'
 import type { Emitter } from '../emitter.ts'
 import type { ClientTimer, Environment } from '../environment.ts'
 import { isTemporary, ReplyError, SignedOutError } from '../errors.ts'
-import type { Mode } from '../mode.ts'
+import type { Settings } from '../options.ts'
 import type { Demand, Demands } from './demand.ts'
 import type { FollowChannels } from './follow-channels.ts'
 import type { Link } from './link.ts'
 import { SharedToken, type TabReport } from './shared-token.ts'
 import { SessionEndedError } from './token-pacing.ts'
-import type { TokenProvider, TokenReason } from './token-provider.ts'
+import type { TokenReason } from './token-provider.ts'
 import { OtherUserError, TokenSource, type Scope } from './token-source.ts'
 
 /** Channels that need a token within this time share one request. Milliseconds. */
@@ -54,12 +54,6 @@ interface Refresh {
   since: number
   /** 0 before the first. */
   attempt: number
-}
-
-/** The settings of the client that `Access` reads. */
-interface Settings extends Mode {
-  readonly token?: string | TokenProvider | undefined
-  readonly Policy?: typeof FollowChannels | undefined
 }
 
 interface AccessParts {
@@ -106,7 +100,8 @@ export class Access {
     this.tokens = new TokenSource({
       token: settings.token,
       clock: environment.clock,
-      mode: settings,
+      followsChannels: settings.Policy !== undefined,
+      hasOwner: settings.owner !== undefined,
       guest: environment.tabValue?.(`respcast guest ${parts.url}`),
       channels: () => this.#names.map((own, rank) => own.concat(this.#shared.names[rank] ?? [])),
       regains: (answer) =>
@@ -115,7 +110,7 @@ export class Access {
         ),
       switched: parts.switched,
     })
-    this.policy = settings.Policy && new settings.Policy(this.tokens, settings)
+    this.policy = settings.Policy && new settings.Policy(this.tokens, settings.mode)
   }
 
   /** Logs in with a new token, after the request in flight. @throws What the provider throws, or a `ReplyError`. */
@@ -144,7 +139,7 @@ export class Access {
   /** Schedules a refresh if the token of a new connection is from before an outage. */
   connected(): void {
     const { issued, settles } = this.tokens.answer
-    if ((this.#parts.settings.asksAhead || settles) && issued <= this.#outageAt)
+    if ((this.#parts.settings.mode === 'authorize' || settles) && issued <= this.#outageAt)
       this.#planRefresh('expiring', this.#within(AFTER_OUTAGE_MS))
     this.advance()
   }
@@ -258,15 +253,14 @@ export class Access {
 
   /** Makes one attempt of a refresh, and schedules the next in case the token is still stale. Demands may get an extension meanwhile. */
   async #renew(refresh: Refresh): Promise<void> {
-    const { tokens } = this
-    const { renewsForChannels } = this.#parts.settings
+    const { tokens, policy } = this
     const { answer: before, isOutdated: wasOutdated } = tokens
     const isCurrent = (): boolean => refresh === this.#refresh
     let backoffMs = this.#backoffMs(++refresh.attempt, REFRESH_RETRY)
     try {
       // The token of a plain function is for this connection. A later one only connects with it.
       if (tokens.pacing.waitMs === 0)
-        await this.#replace(refresh.reason, true, () => renewsForChannels || isCurrent())
+        await this.#replace(refresh.reason, true, () => policy !== undefined || isCurrent())
     } catch (error) {
       if (isCurrent()) this.#reportError(error)
       if (isSignOut(error)) backoffMs = Infinity
@@ -281,8 +275,7 @@ export class Access {
     else if (isExtended && !isOutdated && keepMs > 0)
       return this.#planRefresh('expiring', this.#within(AFTER_EXTENSION_MS))
     // One attempt falls into the token's last moments, when a token without the failing channels is accepted.
-    if (renewsForChannels && keepMs > 0 && backoffMs < Infinity)
-      backoffMs = Math.min(backoffMs, keepMs)
+    if (policy && keepMs > 0 && backoffMs < Infinity) backoffMs = Math.min(backoffMs, keepMs)
     this.#dueMs.set('refresh', this.#nowMs + pacing.waitMs + backoffMs)
   }
 
@@ -296,19 +289,19 @@ export class Access {
         return isUsed() ? logIn(token, reason === 'requested') : undefined
       })
     } catch (error) {
-      if (error instanceof OtherUserError || (isSignOut(error) && settings.stopsWhenSignedOut))
+      // Only a route knows the session. The token of a function stays in use until it expires.
+      if (error instanceof OtherUserError || (isSignOut(error) && settings.mode === 'authorize'))
         signedOut(error)
       throw error
     }
     this.#decide(({ name }) => this.tokens.wasRequested(name))
   }
 
-  /** With `renewsForChannels`, only an error of the application's own code is uncaught. */
+  /** With a policy, only an error of the application's own code is uncaught. */
   #reportError(error: unknown): void {
-    const { settings, events } = this.#parts
+    const { events } = this.#parts
     const isForeseen = error instanceof ReplyError || error instanceof SignedOutError
-    if ((isForeseen && settings.renewsForChannels) || error instanceof SessionEndedError)
-      events.report(error)
+    if ((isForeseen && this.policy) || error instanceof SessionEndedError) events.report(error)
     else events.failed(error)
   }
 

@@ -169,10 +169,17 @@ export class Connection {
     this.#restartWaits = undefined
     this.#refusedTokens = 0
     this.#arm(this.#settings.reconnect?.resetAfterMs ?? 10_000, () => this.#resetBackoff())
-    if (this.#settings.renewsForChannels) link.request(['PING', RECHECK_PING], () => undefined)
+    if (this.access.policy) link.request(['PING', RECHECK_PING], () => undefined)
     this.#enter({ status: 'online' })
     this.access.connected()
     void this.#listener.online()
+  }
+
+  /** The server has accepted another user than before. A token was checked before its login, but a cookie may be anybody's. */
+  admitsOtherUser(): boolean {
+    const isAdmitted = this.#token !== undefined || this.tokens.maySwitch
+    if (!isAdmitted) this.#signedOut(new OtherUserError())
+    return isAdmitted
   }
 
   /** Takes the push `token channels` of the worker of shared tabs. */
@@ -242,9 +249,7 @@ export class Connection {
   /** An attempt has started with a token that may lack channels, or that would send messages as another user. */
   #isOvertaken(token: string): boolean {
     if (this.isStopped || this.#isWaiting || this.#token === undefined) return false
-    return (
-      this.#isOfOther(token) || (Boolean(this.#settings.restartsForToken) && this.#token !== token)
-    )
+    return this.#isOfOther(token) || (this.#settings.mode !== 'token' && this.#token !== token)
   }
 
   #isOfOther(token: string): boolean {
@@ -295,7 +300,7 @@ export class Connection {
     this.#isInBackground = inBackground
     if (!inBackground) this.#enter({ status: 'connecting' })
     // Lets the subscriptions that directly follow `connect` join the first token request.
-    if (this.#settings.renewsForChannels) await Promise.resolve()
+    if (this.access.policy) await Promise.resolve()
     if (epoch !== this.#epoch) return
     const environment = this.#environment
     let token: string | undefined
@@ -351,14 +356,17 @@ export class Connection {
       this.#environment.checkAddress?.(this.#url)
       this.#link = new Link(this.#environment.clock, openSocket, this.#url, protocols, {
         opening: (link) => {
-          const { renewsForChannels = false, owner, share, reconnect } = this.#settings
+          const { owner, share, reconnect } = this.#settings
           // The worker of shared tabs must see each subscription.
           if (share) return false
           // It would give up before the plain upgrade.
           if ((reconnect?.maxAttempts ?? Infinity) < PLAIN_UPGRADE_EVERY - 1) return false
           if (this.#failedUpgrades === 0 && token && !inBand && owner?.expects?.(token) !== false)
             this.#listener.opening(link)
-          return renewsForChannels && (this.#failedUpgrades + 1) % PLAIN_UPGRADE_EVERY !== 0
+          return (
+            this.access.policy !== undefined &&
+            (this.#failedUpgrades + 1) % PLAIN_UPGRADE_EVERY !== 0
+          )
         },
         opened: () => this.#opened(inBand),
         pushed: (kind, items) => this.#listener.pushed(kind, items),

@@ -98,9 +98,11 @@ export class FollowChannels {
       : replyError('TRYAGAIN the token request failed')
   }
 
-  /** The token is outdated, and the provider may have a newer one. */
+  /** The token is outdated, and the provider may have a newer one. A `token` function that repeats its token has it from a cache. */
   get #awaitsNewer(): boolean {
-    return this.isOutdated && !(this.#mode.acceptsRepeat && this.tokens.answer.decisions.isRepeat)
+    return (
+      this.isOutdated && !(this.#mode === 'appDefaults' && this.tokens.answer.decisions.isRepeat)
+    )
   }
 
   /** Reports whether the server denies what the token grants, which no extension changes. */

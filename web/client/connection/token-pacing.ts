@@ -1,7 +1,6 @@
 import { elapsedMs } from '../elapsed.ts'
 import type { ClientClock } from '../environment.ts'
 import { SignedOutError } from '../errors.ts'
-import type { Mode } from '../mode.ts'
 import { TokenRouteError } from './token-route.ts'
 
 /** After this many ambiguous responses in a row, the session counts as ended. */
@@ -17,16 +16,14 @@ export class SessionEndedError extends SignedOutError {}
 /** Holds token requests back after failures. */
 export class TokenPacing {
   readonly #clock: ClientClock
-  readonly #mode: Mode
   #hasWorked = false
   #rejectedRequests = 0
   #requestAtMs = 0
   #failedLogins = 0
   #loginAtMs = 0
 
-  constructor(clock: ClientClock, mode: Mode) {
+  constructor(clock: ClientClock) {
     this.#clock = clock
-    this.#mode = mode
   }
 
   /** The time until the next automatic request is allowed. */
@@ -38,7 +35,7 @@ export class TokenPacing {
   }
 
   get hasSessionEnded(): boolean {
-    return this.#mode.infersSessionEnd === true && this.#rejectedRequests >= MAX_REJECTED_REQUESTS
+    return this.#rejectedRequests >= MAX_REJECTED_REQUESTS
   }
 
   answered(): void {
@@ -55,7 +52,7 @@ export class TokenPacing {
       outcome === 'setup' && (status === 200 ? this.#hasWorked : ![404, 405, 413].includes(status))
     const isLasting = isRejection && ++this.#rejectedRequests >= MAX_REJECTED_REQUESTS
     this.#requestAtMs = elapsedMs(this.#clock) + (isLasting ? SESSION_WAIT_MS : retryAfterMs)
-    return isLasting && this.hasSessionEnded ? new SessionEndedError(error.message) : error
+    return isLasting ? new SessionEndedError(error.message) : error
   }
 
   /** The server has rejected a new token on a live connection. */

@@ -1,7 +1,6 @@
 import { claimsOf } from '../../../shared/token/decode.ts'
 import type { ClientClock, TabValue } from '../environment.ts'
 import { isTemporary, ReplyError, SignedOutError } from '../errors.ts'
-import type { Mode } from '../mode.ts'
 import { replyError } from './link.ts'
 import { decisionsOf, TokenAnswer, type Decisions, type TokenRequest } from './token-answer.ts'
 import { TokenPacing } from './token-pacing.ts'
@@ -16,14 +15,19 @@ const LAST_MS = 2_000
 /** The channels to check besides those that the token has no answer for, or true for all. */
 export type Scope = readonly string[] | true
 
-/** The route has answered for another user than the page's. */
-export class OtherUserError extends SignedOutError {}
+/** A token or cookie is of another user than the page's. */
+export class OtherUserError extends SignedOutError {
+  override readonly message = 'another user has signed in'
+}
 
 interface SourceParts {
   /** A fixed token, a provider, or undefined where a cookie or a password logs in. */
   readonly token: string | TokenProvider | undefined
   readonly clock: ClientClock
-  readonly mode: Mode
+  /** Tokens are requested for the page's channels, and a failed renewal keeps the old one. */
+  readonly followsChannels: boolean
+  /** A provider checks the user instead. */
+  readonly hasOwner: boolean
   /** Keeps the secret of a guest. */
   readonly guest: TabValue | undefined
   /** The wanted channels, in lists from the most to the least important. */
@@ -79,7 +83,7 @@ export class TokenSource {
   constructor(parts: SourceParts) {
     const { token } = parts
     this.#parts = parts
-    this.pacing = new TokenPacing(parts.clock, parts.mode)
+    this.pacing = new TokenPacing(parts.clock)
     this.#provider = typeof token === 'function' ? token : undefined
     if (typeof token === 'string') this.use(token)
   }
@@ -87,6 +91,11 @@ export class TokenSource {
   /** Reports whether a refused token can be replaced. */
   get canRefresh(): boolean {
     return this.#provider !== undefined
+  }
+
+  /** The user may change: the application has asked to connect, or its provider decides. */
+  get maySwitch(): boolean {
+    return this.#parts.hasOwner || this.#switchAt !== undefined
   }
 
   /** The answer of the token by which the server decides. A newer token counts only from its login. */
@@ -172,7 +181,7 @@ export class TokenSource {
       const isRejected = error instanceof ReplyError && !isTemporary(error)
       // The server could not validate it, and the old one is about to end.
       if (!isRejected && reason !== 'requested' && reason !== 'denied') throw error
-      if (this.#parts.mode.renewsForChannels && isRejected) {
+      if (this.#parts.followsChannels && isRejected) {
         this.pacing.loginFailed()
         if (this.#held.answer.issued === old.answer.issued) old.isSpent = true
       }
@@ -262,7 +271,7 @@ export class TokenSource {
         const isCovered = isExtension && (this.isOutdated || this.#hasRemoval)
         if (isCovered && scope === true && this.#parts.regains(given))
           return this.#fresh(reason, true, given)
-        const keeps = !extension && this.#parts.mode.renewsForChannels && this.keepMs > 0
+        const keeps = !extension && this.#parts.followsChannels && this.keepMs > 0
         if (keeps && given.isWorseThan(base.answer))
           throw replyError('TRYAGAIN the token route could not check the channels')
         const answer =
@@ -281,7 +290,7 @@ export class TokenSource {
     const { token, answer, isSpent } = this.#held
     const channels = this.wanted()
     const request = { number: this.mark(), channels }
-    if (!this.#parts.mode.renewsForChannels) return request
+    if (!this.#parts.followsChannels) return request
     const guest = (this.#guest ??= this.#parts.guest?.get())
     const whole = { ...request, ...(guest && { guest }) }
     if (!token || !mayExtend || !answer.status.extend || isSpent || this.keepMs <= 0) return whole
@@ -297,15 +306,9 @@ export class TokenSource {
 
   #checkUser(token: string, { status }: TokenAnswer): void {
     const { subject, answer } = this.#held
-    if (
-      !this.#parts.mode.keepsUser ||
-      this.#switchAt !== undefined ||
-      answer.status.guest ||
-      subject === undefined
-    )
-      return
+    if (this.maySwitch || answer.status.guest || subject === undefined) return
     if (status.guest) throw new SignedOutError('the session has ended')
-    if (subject !== subjectOf(token)) throw new OtherUserError('another user has signed in')
+    if (subject !== subjectOf(token)) throw new OtherUserError()
   }
 
   async #fetch(reason: TokenReason, { number: _number, ...body }: TokenRequest): Promise<string> {

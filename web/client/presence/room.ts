@@ -1,5 +1,6 @@
 import { Handle } from '../registry/handle.ts'
 import type { HandleParts } from '../registry/handle.ts'
+import type { SubscriptionStatus } from '../types.ts'
 import type { PresenceMember, PresenceRoom } from './types.ts'
 import type { Watch } from './watch.ts'
 
@@ -23,9 +24,15 @@ export class Room extends Handle {
     return this.unsubscribe()
   }
 
+  /** A removed member must not go on seeing who was there. */
+  override enter(status: SubscriptionStatus): void {
+    if (status === 'denied' && this.wasReady) this.update({ members: new Map(), count: 0 }, status)
+    else super.enter(status)
+  }
+
   /** Takes over the list and count of the watch, if it has them, and reports the differences. */
-  update({ members, count }: Watch): void {
-    if (count === undefined || this.shown === 'ended') return
+  update({ members, count }: Watch, status: SubscriptionStatus = 'live'): void {
+    if (count === undefined || this.status === 'ended') return
     if (this.countOnly) members = undefined
     const before = this.#listed
     const joined: PresenceMember[] = []
@@ -47,7 +54,7 @@ export class Room extends Handle {
       this.members = members
       this.count = count
     }
-    this.enter('live')
+    super.enter(status)
     if (isChanged) this.emit('change', { joined, left, changed, members, count })
   }
 }

@@ -52,7 +52,7 @@ export interface StateOptions {
   readonly ttlMs?: number | undefined
 }
 
-/** A live view of the members of a channel. Unless it is `live`, `members` and `count` are the last known values. */
+/** A live view of the members of a channel. While it is `pending`, `members` and `count` are the last known values. A denied room is empty. */
 export interface PresenceRoom<Info = unknown> {
   /** The channel, read as UTF-8 for display. */
   readonly name: string

@@ -5,7 +5,7 @@ import type { Demand, Demands } from '../connection/demand.ts'
 import type { FollowChannels } from '../connection/follow-channels.ts'
 import { deferred, type Deferred } from '../deferred.ts'
 import type { ReplyError } from '../errors.ts'
-import type { Mode } from '../mode.ts'
+import type { Settings } from '../options.ts'
 
 /** A token also has this many of the channels that the page last published to. */
 const MAX_PUBLISHED = 32
@@ -19,15 +19,15 @@ interface Published extends Demand {
 export class PublishedNames implements Demands {
   readonly #access: Access
   readonly #policy: FollowChannels
-  readonly #mode: Mode
+  readonly #settings: Pick<Settings, 'mode' | 'share'>
   /** Oldest first. */
   readonly #names = new Map<string, Published>()
 
-  constructor(access: Access, mode: Mode) {
+  constructor(access: Access, settings: Pick<Settings, 'mode' | 'share'>) {
     access.holders.push(this)
     this.#access = access
     this.#policy = access.policy as FollowChannels
-    this.#mode = mode
+    this.#settings = settings
   }
 
   get demands(): Demand[] {
@@ -43,7 +43,7 @@ export class PublishedNames implements Demands {
     const name = utf8Text(channel)
     const names = this.#names
     // Another tab may have been denied the channel long ago.
-    const since = this.#mode.share ? this.#access.tokens.mark() : 0
+    const since = this.#settings.share ? this.#access.tokens.mark() : 0
     const demand = names.get(name) ?? { name, right: RIGHTS.publish, since, mayAsk: true }
     names.delete(name)
     for (const [oldest, { waits }] of names)
@@ -77,6 +77,9 @@ export class PublishedNames implements Demands {
     const { name } = demand
     if (wasDenied) return !policy.isFinal(demand)
     if (answer.isOverLimit(name)) return policy.fitting.includes(name)
-    return answer.failed.has(name) || (this.#mode.asksAhead === true && !answer.channels.has(name))
+    // An identity provider would only grant the same again.
+    return (
+      answer.failed.has(name) || (this.#settings.mode === 'authorize' && !answer.channels.has(name))
+    )
   }
 }

@@ -12,7 +12,7 @@ import type { Link } from '../connection/link.ts'
 import type { Environment } from '../environment.ts'
 import { ClosedError, ReplyError, type RespcastError } from '../errors.ts'
 import { checkNumbers } from '../number-options.ts'
-import type { Mode } from '../mode.ts'
+import type { Settings } from '../options.ts'
 import type { DecoderHost } from '../subscription/decoder.ts'
 import { eventIn } from '../subscription/named.ts'
 import type { Bytes, Message } from '../types.ts'
@@ -28,13 +28,6 @@ const OPTIONS: readonly string[] = [
   'timeoutMs',
 ] satisfies (keyof PublishOptions)[]
 
-/** The settings of the client that publishing reads. */
-interface Settings extends Mode {
-  readonly login?: object | undefined
-  readonly retry?: boolean | undefined
-  readonly replyTimeoutMs: number
-}
-
 /** The parts of the client that publishing uses. */
 interface SenderHost extends Pick<DecoderHost, 'events' | 'codecOf'> {
   readonly access: Access
@@ -49,7 +42,7 @@ export class Sender {
   readonly #environment: Environment
   readonly #settings: Settings
   readonly #host: SenderHost
-  /** Set with `renewsForChannels`, where a page can also publish to a channel that it does not subscribe to. */
+  /** Set if tokens follow the channels, where a page can also publish to a channel that it does not subscribe to. */
   readonly #names: PublishedNames | undefined
   readonly #outbox: Outbox
   readonly #latest: LatestQueue
@@ -65,7 +58,7 @@ export class Sender {
     this.#environment = environment
     this.#settings = settings
     this.#host = host
-    if (settings.renewsForChannels) this.#names = new PublishedNames(host.access, settings)
+    if (host.access.policy) this.#names = new PublishedNames(host.access, settings)
     this.#outbox = new Outbox(environment, settings, this.#link, this.#prepare)
     this.#latest = new LatestQueue(environment.clock, this.#link, (channel, payload) =>
       this.#now('PUBLISH', channel, payload),

@@ -31,8 +31,6 @@ export interface HandleParts {
     readonly signal?: AbortSignal
     readonly on?: { readonly [Name in keyof Notices]?: (detail: Notices[Name]) => void }
   }
-  /** The application's handler for messages. */
-  readonly given?: unknown
   /** Adds it to its registry, which asks the server for its name. @param mayAsk See {@link Handle.retry}. */
   join(mayAsk: boolean): void
   /** Removes it from its registry. @returns Resolves when the server has answered. */
@@ -49,9 +47,6 @@ export async function areHandled(handles: readonly Handle[]): Promise<boolean> {
   return handles.some((handle) => handle.isHandled)
 }
 
-/** Listeners that count for {@link Handle.hasCodeOf}. */
-const MAX_COMPARED = 8
-
 /** Some platforms have no events: then handlers and loops work, and there is nothing to add a listener to. */
 const HAS_EVENTS = typeof EventTarget === 'function' && typeof CustomEvent === 'function'
 const Target = HAS_EVENTS ? EventTarget : (Object as unknown as typeof EventTarget)
@@ -67,11 +62,8 @@ export class Handle extends Target {
   isLost = false
   /** The application has taken a promise or an iterator, which throws a denial that comes before the first confirmation. */
   isAwaited = false
-  wasRestarted = false
-  /** Since its restart, the application has read `status`, so it knows that it need not subscribe again. */
-  isChecked = false
-  /** A change of its status is no event. */
-  isMuted = false
+  /** The whole login is denied, which its own `retry` cannot change. */
+  lacksLogin = false
   /** The events that `addEventListener` was called for. */
   protected readonly listened = new Set<string>()
   /** The error that ended it. */
@@ -82,9 +74,6 @@ export class Handle extends Target {
   #isRejected = false
   #status: SubscriptionStatus = 'pending'
   #isConfirmed = false
-  #isEmitting = false
-  /** Those that `addEventListener` has got. */
-  readonly #listeners: unknown[] = []
 
   constructor(parts: HandleParts) {
     super()
@@ -108,15 +97,6 @@ export class Handle extends Target {
     )
   }
 
-  /** No promise, loop or binding would throw or retry if it ended. */
-  get isUnattended(): boolean {
-    return !this.isAwaited && !this.isBinding
-  }
-
-  get hasStatusListener(): boolean {
-    return this.#parts.options.on?.status !== undefined || this.listened.has('status')
-  }
-
   get isBinding(): boolean {
     return this.#parts.options.showsDenial !== undefined
   }
@@ -127,16 +107,6 @@ export class Handle extends Target {
   }
 
   get status(): SubscriptionStatus {
-    // A listener reads it to show it. A page that wants more than `pending` subscribes again at once.
-    if (!this.#isEmitting && this.wasRestarted && !this.isChecked) {
-      if (this.shown === 'live') this.isChecked = true
-      else queueMicrotask(() => (this.isChecked = !this.error))
-    }
-    return this.shown
-  }
-
-  /** `status`, for the client's own use. */
-  get shown(): SubscriptionStatus {
     return this.isLost ? 'pending' : this.#status
   }
 
@@ -151,37 +121,16 @@ export class Handle extends Target {
 
   /** @param mayAsk False for an automatic retry, which must not cause a token request. */
   retry(mayAsk = true): Promise<void> {
-    if (this.#status === 'denied' || this.error instanceof DeniedError) this.restart(mayAsk)
+    if (this.#status === 'denied' ? !this.lacksLogin : this.error instanceof DeniedError) {
+      this.#ready = deferred()
+      this.#isRejected = false
+      this.start(mayAsk)
+    }
     return this.ready
-  }
-
-  /** Reports whether two handles have handlers or listeners of the same source text, as when one function has made both. */
-  hasCodeOf(other: Handle): boolean {
-    return this.#code !== '' && this.#code === other.#code
-  }
-
-  get #code(): string {
-    const { given, options } = this.#parts
-    // Bound functions differ only in their names.
-    return [given, ...Object.values(options.on ?? {}), ...this.#listeners]
-      .map((each) => (typeof each === 'function' ? `${each.name} ${String(each)}` : ''))
-      .join('')
-  }
-
-  /** Starts again, with a new `ready`. */
-  restart(mayAsk: boolean): void {
-    this.isMuted = false
-    this.wasRestarted = true
-    this.#ready = deferred()
-    this.#isRejected = false
-    this.isChecked = false
-    this.start(mayAsk)
   }
 
   override addEventListener(...args: Parameters<EventTarget['addEventListener']>): void {
     this.listened.add(args[0])
-    // Only the first few, since it does not learn of their removal.
-    if (this.#listeners.length < MAX_COMPARED) this.#listeners.push(args[1])
     super.addEventListener(...args)
   }
 
@@ -215,9 +164,7 @@ export class Handle extends Target {
     const shown = this.#isConfirmed && this.#parts.isInterrupted() ? 'pending' : status
     if (this.#status === shown) return
     this.#status = shown
-    this.#isEmitting = true
-    if (!this.isMuted) this.emit('status', shown)
-    this.#isEmitting = false
+    this.emit('status', shown)
   }
 
   /** Rejects `ready`, if it is pending. */

@@ -78,8 +78,8 @@ export class Outages {
   /** Asks for a time, if the handle's status allows a reload that is due. */
   advance(handle: Handle): void {
     const link = this.#parts.link()
-    if (handle.shown === 'ended') this.#due.delete(handle)
-    if (!link || this.#asked || handle.shown !== 'live' || !this.#due.has(handle)) return
+    if (handle.status === 'ended') this.#due.delete(handle)
+    if (!link || this.#asked || handle.status !== 'live' || !this.#due.has(handle)) return
     this.#asked = link
     // Any reply will do. It follows the gaps of the subscriptions that were sent before.
     link.send(['PING', RELOAD_PING], {
@@ -93,6 +93,6 @@ export class Outages {
   #run(): void {
     this.#asked = undefined
     for (const [handle, reload] of Array.from(this.#due))
-      if (handle.shown === 'live' && this.#due.delete(handle)) reload()
+      if (handle.status === 'live' && this.#due.delete(handle)) reload()
   }
 }

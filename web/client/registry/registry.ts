@@ -10,14 +10,7 @@ import { deferred } from '../deferred.ts'
 import { elapsedMs } from '../elapsed.ts'
 import type { Emitter } from '../emitter.ts'
 import type { ClientTimer, Environment } from '../environment.ts'
-import {
-  ClosedError,
-  ConnectionError,
-  DeniedError,
-  isTemporary,
-  ReplyError,
-  RespcastError,
-} from '../errors.ts'
+import { ConnectionError, DeniedError, isTemporary, ReplyError, RespcastError } from '../errors.ts'
 import type { Mode } from '../mode.ts'
 import { COMMANDS } from '../subscription/pushes.ts'
 import type { Cause, Denial, SubscriptionKind } from '../types.ts'
@@ -26,10 +19,12 @@ import { areHandled } from './handle.ts'
 import type { Handle } from './handle.ts'
 import type { Outages } from './outages.ts'
 import { isAwaited, isHeld, PHASES, type Entry, type Phase } from './phases.ts'
-import { Stranded } from './stranded.ts'
 
 /** Waits before the retry of a command that got a temporary error. */
 export const RETRY = { baseMs: 500, maxMs: 5000 }
+
+/** The code of a denial that is about the whole login. */
+export const NO_LOGIN = 'NOAUTH'
 
 /** The longest wait for the `revoked` notice that follows an unsubscribe. None comes if the cause is not a revocation. */
 const NOTICE_WAIT_MS = 250
@@ -48,7 +43,6 @@ export interface RegistryParts {
   readonly mode: Mode
   /** The `TOKEN WHY` commands in flight, of all registries. */
   checks: number
-  isDenied(): boolean
   /** A handle was added or retried. */
   joined(): void
 }
@@ -65,7 +59,6 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> im
   protected link: Link | undefined
   /** The ids of entries whose denial was printed, and that have not been live since. */
   readonly #printed = new Set<string>()
-  readonly #stranded = new Stranded<Held>()
   /** The names of a phase share its deadline, so that they share commands too. */
   readonly #deadlines = new Map<Phase, ClientTimer>()
   /** Names whose check has just ended. */
@@ -84,7 +77,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> im
 
   /** The wanted channels and shard channels. A name may occur twice. */
   get demands(): Demand[] {
-    return [...this.all(), ...this.#stranded.entries].filter(({ kind }) => kind !== 'pattern')
+    return this.all().filter(({ kind }) => kind !== 'pattern')
   }
 
   get handles(): Handle[] {
@@ -165,20 +158,20 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> im
     for (const entry of this.all()) entry.reason = undefined
   }
 
-  /** Ends the handles that were never ready; with a `ClosedError`, all. */
-  reject(error: RespcastError): void {
+  /** Shows on the handles that the client is closed, or that its login is denied. @param error Undefined: it is neither. */
+  stopped(error: RespcastError | undefined): void {
     for (const entry of this.all()) {
-      for (const handle of entry.handles) {
-        if (handle.wasReady && !(error instanceof ClosedError)) continue
-        if (error instanceof DeniedError) this.#stranded.add(handle, entry, error)
-        this.drop(entry, handle, error)
+      for (const handle of Array.from(entry.handles)) {
+        handle.lacksLogin = error instanceof DeniedError
+        if (!error) handle.enter('pending')
+        else if (!(error instanceof DeniedError)) {
+          if (!handle.wasReady || error.code === 'ERR_CLOSED') this.drop(entry, handle, error)
+        } else if (handle.status !== 'denied') {
+          const denial = this.denialOf(entry, NO_LOGIN, error.message)
+          this.#notify(entry, handle, denial, error, () => handle.isAwaited && !handle.wasReady)
+        }
       }
     }
-  }
-
-  /** The client is online. Without this, a page that loaded during a denial would receive nothing. */
-  restartStranded(isBySignIn: boolean): void {
-    this.#stranded.restart(isBySignIn ? this.nowMs : undefined)
   }
 
   /** Groups names that can share a command. */
@@ -237,8 +230,6 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> im
     entry.handles.add(handle)
     if (mayAsk)
       Object.assign(entry, { mayAsk, isRefused: false, since: this.parts.access.tokens.mark() })
-    const now = { isDenied: this.parts.isDenied(), nowMs: this.nowMs }
-    this.#stranded.joined(entry, handle, now, (other, error) => this.drop(entry, other, error))
     this.parts.access.demandsChanged()
   }
 
@@ -364,26 +355,19 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> im
     const reason = revocation ?? (/^(NOPERM|LOST)$/.test(prefix) ? entry.reason : undefined)
     const detail =
       prefix === 'NOHISTORY'
-        ? `${mode.expectsDeclared ? 'declare it with history: true, or ' : ''}add a history directive on the server`
+        ? `${mode !== 'token' ? 'declare it with history: true, or ' : ''}add a history directive on the server`
         : !revocation && reason
     // Each token is requested for the names that stay, so a later one can grant them.
     const isUndecided =
-      (prefix === 'NOPERM' || prefix === TOO_MANY) &&
-      mode.keepsDenied === true &&
-      entry.kind !== 'pattern'
-    const stays = ({ wasReady, isAwaited: throws }: Held): boolean =>
-      wasReady || (!throws && (revocation !== undefined || isUndecided))
+      (prefix === 'NOPERM' || prefix === TOO_MANY) && mode !== 'token' && entry.kind !== 'pattern'
     const message = detail ? `${text}: ${detail}` : text
     const denial = { ...this.denialOf(entry, prefix, message), ...(reason && { reason }) }
     const error = new DeniedError('ERR_DENIED', `${denial.name}: ${message}`, prefix)
     // A listener may retry, which adds its handle again.
     const handles = only ?? [...entry.handles]
-    for (const handle of handles) {
-      handle.reject(error)
-      handle.enter('denied')
-      handle.emit('denied', denial)
-      if ((only || !stays(handle)) && handle.shown === 'denied') this.drop(entry, handle, error)
-    }
+    const ends = ({ wasReady, isAwaited: throws }: Held): boolean =>
+      only !== undefined || (!wasReady && (throws || (revocation === undefined && !isUndecided)))
+    for (const handle of handles) this.#notify(entry, handle, denial, error, () => ends(handle))
     if (this.parts.events.emit('denied', denial)) return
     void areHandled(handles).then((isHandled) => {
       const id = prefix === TOO_MANY ? prefix : entry.id
@@ -405,7 +389,6 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> im
   /** Ends a handle, and gives its name up if it was the last. If the connection ends first, the name ends with it. */
   protected async remove(id: string, handle: Held, error: RespcastError): Promise<void> {
     const { link } = this
-    this.#stranded.delete(handle)
     const entry = this.entries.get(id)
     if (!entry?.handles.has(handle)) return handle.end(error)
     const isLast = entry.handles.size === 1 && (isHeld(entry) || entry.isOnServer)
@@ -438,6 +421,20 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> im
 
   protected all(): Name[] {
     return [...this.entries.values()]
+  }
+
+  /** @param ends Decides after the listeners, which may retry or wait. */
+  #notify(
+    entry: Name,
+    handle: Held,
+    denial: Denial,
+    error: DeniedError,
+    ends: () => boolean,
+  ): void {
+    handle.reject(error)
+    handle.enter('denied')
+    handle.emit('denied', denial)
+    if (ends() && handle.status === 'denied') this.drop(entry, handle, error)
   }
 
   #in(phase: Phase): Name[] {
@@ -550,7 +547,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> im
     this.#deadlines.delete('lost')
     // A recheck or another token has ended it, and only the route can say why.
     const unexplained = this.#in('lost').filter(
-      (entry) => access.policy?.isOutdated || (!entry.reason && mode.keepsDenied),
+      (entry) => access.policy?.isOutdated || (!entry.reason && mode !== 'token'),
     )
     if (unexplained.length > 0) void this.askAll(unexplained)
     for (const entry of this.#in('lost'))

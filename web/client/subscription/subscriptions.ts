@@ -54,7 +54,7 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
     name: Bytes,
     handler: MessageHandler<unknown> | undefined,
     options: SubscribeOptions,
-    reading: Pick<SubscriberParts, 'decode' | 'given' | 'isOwn' | 'isSending'>,
+    reading: Pick<SubscriberParts, 'decode' | 'isOwn' | 'isSending'>,
   ): Subscriber {
     const bytes = bytesOf(name, kind === 'pattern' ? 'A pattern' : 'A channel')
     const key = byteString(bytes)

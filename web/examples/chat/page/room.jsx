@@ -29,10 +29,8 @@ export function Room({ room, me, people, outgoing }) {
   // A removal and a new invitation can both happen between two loads of the rooms.
   useEffect(() => retry(), [room, retry])
 
-  // A denied room keeps its last list.
-  const members = presence.denial ? undefined : presence.members
   // `members` is undefined in a room above `presence-max-list`, which has only a count.
-  const online = [...(members?.values() ?? [])].map(({ subject, info, state }) => ({
+  const online = [...(presence.members?.values() ?? [])].map(({ subject, info, state }) => ({
     id: subject,
     name: typeof info?.name === 'string' ? info.name : subject,
     isTyping: state === 'typing',

@@ -12,8 +12,7 @@ export function Room({ name, snapshot, user, users, removed, moderator }) {
     itemKey: (message) => message.id,
     onGap: () => router.refresh(),
   })
-  const presence = usePresence(name)
-  const online = presence.denial ? [] : presence.subjects
+  const online = usePresence(name).subjects
 
   if (error) return <p role="alert">{error}</p>
 

@@ -88,9 +88,7 @@ export function Orders({ org, user }: { org: string; user: string }) {
 }
 
 function Viewers({ id }: { id: number }) {
-  const { subjects, denial } = usePresence(`order:${id}`, { join: true })
-  // A denied room keeps its last list.
-  if (denial) return null
+  const { subjects } = usePresence(`order:${id}`, { join: true })
   return (
     <p>
       Viewing order {id}: {subjects.toSorted().join(', ')}

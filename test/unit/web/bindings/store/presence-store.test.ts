@@ -4,8 +4,11 @@ import {
   PresenceStore,
   type PresenceStoreOptions,
 } from '../../../../../web/bindings/store/presence-store.ts'
+import { Session } from '../../../../../web/bindings/store/session.ts'
+import { SignedOutError } from '../../../../../web/client/index.ts'
 import { TestServer } from '../../../../../web/testing/index.ts'
 import { memoryClient } from '../../../../support/client/memory-client.ts'
+import { sessionBed } from '../../../../support/client/session-bed.ts'
 
 function bed(options: PresenceStoreOptions = {}) {
   const server = new TestServer({ presence: ['room:*'] })
@@ -94,4 +97,26 @@ test('A state with ttlMs clears itself', async () => {
   await client.subscribe('room:1').ready
   await store.snapshot().setState('typing', { ttlMs: 20 })
   await expect.poll(() => states.slice(-2)).toEqual(['typing', undefined])
+})
+
+test.each([
+  ['its channel is revoked', ({ server }) => server.deny('room')],
+  [
+    "the provider's user has signed out",
+    ({ session, options }) => {
+      options.token.mockImplementation(() => Promise.reject(new SignedOutError()))
+      return session.client.refreshToken().catch(() => undefined)
+    },
+  ],
+])('A presence store is empty when %s', async (_name, deny) => {
+  const { server, options } = sessionBed()
+  const session = new Session({ ...options, user: 'ann' })
+  onTestFinished(() => session.close())
+  session.resume()
+  const store = new PresenceStore(session.client, 'room', { join: true })
+  store.subscribe(() => undefined)
+  await expect.poll(store.snapshot).toMatchObject({ subjects: ['ann'], count: 1 })
+  await deny({ server, session, options })
+  await expect.poll(() => store.snapshot().error).toBeDefined()
+  expect(store.snapshot()).toMatchObject({ subjects: [], members: new Map(), count: 0 })
 })

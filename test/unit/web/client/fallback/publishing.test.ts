@@ -120,7 +120,7 @@ test.each<[string, Answer[], Answer[], ...(number | string)[]]>([
 
 test.each<[string, Answer, ...(number | string)[]]>([
   ['is the same', error(503, 'TRYAGAIN not published'), 1, 'key', 'key'],
-  ["has become another user's", SIGNS_IN, 'ERR_CLOSED false', 'key'],
+  ["has become another user's", SIGNS_IN, 'ERR_DENIED false', 'key'],
 ])('a resend checks whether the cookie %s', async (_name, failure, ...expected) => {
   expect(await publish([PROBED], [failure], {})).toEqual(expected)
 })

@@ -35,9 +35,8 @@ test.each([
 
   server.socket.push('unwatch', 'room')
   await server.pass(1000)
-  expect([room.status, room.members?.size, shown]).toEqual(['denied', 1, hidden])
+  expect([room.status, room.members?.size, shown]).toEqual(['denied', 0, hidden])
 
-  // The list is the same, so no `change` event fires.
   void room.retry()
   await settle()
   admit()

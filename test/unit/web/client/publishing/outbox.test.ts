@@ -478,11 +478,22 @@ describe('a login', () => {
     })
   })
 
-  test.each([
-    ['a token', () => 't'],
-    ['a cookie', undefined],
-  ])('of another user with %s after a reconnect drops the messages', async (_name, token) => {
-    const scene = await inFlight(300_000, { token })
+  test("with another user's cookie is denied until the page asks for it, and drops the messages", async () => {
+    const scene = await inFlight(300_000, { token: undefined })
+    scene.client.on('error', () => undefined)
+    await scene.reconnect('jwt:7')
+    scene.expectSent()
+    expect(scene.client.state).toMatchObject({ status: 'denied', cause: { name: 'other-user' } })
+    expect(scene.results).toEqual({ a: 'ERR_DENIED true', b: 'ERR_DENIED false' })
+    scene.client.retry()
+    await settle()
+    scene.server.socket.open()
+    scene.server.socket.push('token', 'accepted', 'jwt:7', 60_000)
+    expect([scene.client.state.status, scene.client.identity?.user]).toEqual(['online', 'jwt:7'])
+  })
+
+  test('of another user with a token after a reconnect drops the messages', async () => {
+    const scene = await inFlight(300_000, { token: () => 't' })
     await scene.reconnect('jwt:7')
     scene.expectSent()
     scene.publish('c')
