@@ -49,6 +49,7 @@ export function environmentOf(WebSocketClass?: WebSocketConstructor): Environmen
       get: () => inStorage((storage) => storage.getItem(key)) ?? undefined,
       set: (value) => inStorage((storage) => storage.setItem(key, value)),
     }),
+    isHidden: () => surroundings.document?.visibilityState === 'hidden',
     isOffline: () => surroundings.navigator?.onLine === false,
     onWake(callback) {
       const visible = (): void => {

@@ -439,12 +439,11 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     const decode = decoderOf(this.#decoding, options.schema, options.codec)
     const isOwn = (raw: Message): boolean => this.#sender?.isOwn(raw) === true
     const isSending = (channel: string): boolean => this.#sender?.isSending(channel) === true
-    const marked = handler === given ? options : { ...options, hasEvents: true }
     const add = (one: Bytes, take: typeof handler, own: SubscribeOptions) =>
       this.#subscriptions.add(kind, one, take, own, { decode, isOwn, isSending })
     return kind === 'channel' && Array.isArray(name)
-      ? subscribeToList(add, name, handler, marked)
-      : add(name as Bytes, handler, marked)
+      ? subscribeToList(add, name, handler, options)
+      : add(name as Bytes, handler, options)
   }
 
   get #handles(): Handle[] {

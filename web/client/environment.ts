@@ -96,6 +96,8 @@ export interface Environment {
     connection: { readonly state: ConnectionState },
   ): Promise<Trace | undefined>
   tabValue?(key: string): TabValue
+  /** The page is not visible. {@link Environment.onWake} reports its return. */
+  isHidden?(): boolean
   /** The device reports no network. The report may be wrong. */
   isOffline(): boolean
   /**

@@ -58,7 +58,7 @@ export type RecordedMessage<Data = Uint8Array> = Message<Data> & { readonly posi
 export type MessageHandler<Data = Uint8Array> = (message: Message<Data>) => void
 
 /**
- * - `pending`: there is no connection, it has not confirmed the name yet, or the server cannot deliver now. Temporary errors are retried.
+ * - `pending`: there is no connection, it has not confirmed the name yet, the server cannot deliver now, or a load has failed. Temporary errors are retried.
  * - `live`: a message that is published now arrives.
  * - `denied`: refused or taken away; retried with the next connection or token, or by `retry()`.
  * - `ended`: finished, or refused from the start.
@@ -73,7 +73,7 @@ export interface SubscriptionEvents<Data = Uint8Array> {
   /** It is live again, or the server has its upstream again, and messages of the given time span may have been missed. */
   readonly gap: Gap
   readonly denied: Denial
-  /** The server answered with a temporary error. The subscription stays `pending`, is retried, and reports a gap once it is live. */
+  /** The server answered with a temporary error, or a load has failed. The subscription is `pending` until a retry succeeds. */
   readonly paused: Pause
   /** The buffer was full: total number of messages dropped by this subscription. */
   readonly drop: number
@@ -121,6 +121,8 @@ export interface Subscription<Data = Uint8Array> extends AsyncIterable<Message<D
    * @returns `ready`, which a new request renews.
    */
   retry(): Promise<void>
+  /** Runs `onChange` and `onStale` now, or right after the call in flight. Call it when your query changes. */
+  reload(): void
   /** As in `EventTarget`. A `message` listener replaces the buffer. */
   addEventListener<Name extends keyof SubscriptionEvents>(
     name: Name,
@@ -208,8 +210,11 @@ export interface Denial {
   readonly presence?: true
 }
 
-/** A subscription that waits for a retry after a temporary error. `code` is that of the error reply (`TRYAGAIN`). */
-export type Pause = Denial
+/** A subscription that waits for a retry after a temporary error. `code` is that of the error reply (`TRYAGAIN`), or `LOADFAILED`. */
+export interface Pause extends Denial {
+  /** The error of the load that has failed. */
+  readonly cause?: unknown
+}
 
 /** A time span in which messages may have been missed. It ends when it is reported, and may start earlier than the loss did. */
 export interface Gap {

@@ -10,6 +10,7 @@ import { systemClock } from '../../../server/base/clock.ts'
 export function memoryClient(
   WebSocket: WebSocketConstructor,
   options: ConnectOptions = { token: 'any' },
+  changes: Partial<Environment> = {},
 ): RespcastClient {
   const environment: Environment = {
     clock: systemClock,
@@ -19,6 +20,7 @@ export function memoryClient(
     openSocket: (url, protocols, listener) =>
       adaptWebSocket(new WebSocket(url, [...protocols]), listener),
     debug: loadDebug,
+    ...changes,
   }
   const settings = settingsOf({ reconnect: { baseMs: 1, maxMs: 1 }, ...options })
   return new RespcastClient('ws://test/ws', settings, environment)

@@ -88,13 +88,11 @@ export class ChannelElement extends HTMLElement {
     const reloadSoon = (): void => {
       timer ??= setTimeout(() => {
         timer = undefined
-        store.reload()
+        store.invalidate()
       }, RELOAD_DELAY_MS)
     }
     const store = new SubscriptionStore<string>(client, prefix + name, {
       codec: 'text',
-      // With `on`, messages wait for `onStale`, which is repeated if it fails.
-      on: {},
       onMessage: (message) => this.#receive(message, reloadSoon),
       onStale: async () => {
         if (!isContinued) this.#changed()
@@ -114,7 +112,7 @@ export class ChannelElement extends HTMLElement {
     signal.addEventListener('abort', store.subscribe(show))
     show()
     // Morphing keeps the element, and can put older content into it.
-    onTurboVisit('morphed', () => requestedAt() < freshness.changedAt && store.reload(), signal)
+    onTurboVisit('morphed', () => requestedAt() < freshness.changedAt && store.invalidate(), signal)
     this.#isReloading = watchHtmxReloads({
       element: this,
       isOwn: (event) => event !== undefined && this.#dispatched.has(event),

@@ -187,11 +187,11 @@ export function useSubscription<Name extends ChannelName>(
   options?: SubscriptionListOptions<ChannelData<NoInfer<Name>>, NoInfer<Name>>,
 ): SubscriptionSnapshot
 /**
- * Calls `on` and `onMessage` for each message while the component is mounted. It keeps no data, and a message causes no rendering.
+ * Calls `on`, `onMessage` and `onChange` for messages while the component is mounted. It keeps no data, and a message causes no rendering.
  *
  * @param name Undefined or null: not known yet. Nothing is subscribed, and the status is `pending`.
  * @example
- * useSubscription(`org:${org}:orders`, { onMessage: ({ data }) => apply(data), onStale: reload })
+ * useSubscription(`org:${org}:orders`, { onChange: load })
  */
 export function useSubscription<Name extends ChannelName, Listed extends ChannelName = Name>(
   name: NameArgument<Name> | ListArgument<Listed> | Hint,

@@ -24,6 +24,7 @@ import type {
 } from '../../client/types.ts'
 import { GapRecovery, hasPast, isPosition } from './gap-recovery.ts'
 import type { Attempt, Start } from './gap-recovery.ts'
+import { GapReloads } from './gap-reloads.ts'
 import { LingeringStore, retryWhenAllowed } from './lingering-store.ts'
 import { SnapshotChanges } from './snapshot-changes.ts'
 
@@ -77,8 +78,11 @@ export interface ChannelReaction<Data, Value> {
   reduce?(value: Value, message: Message<Data>): Value
   /** Identifies the items of a value that is an array. An item replaces an earlier one with its key, such as its copy in a snapshot. */
   itemKey?(item: ItemOf<Value>): unknown
-  /** Messages may have been missed, or publishes have failed: reload their subject here. A new `from` and `initial` then replace the value. */
-  onGap?(gap: Gap): void
+  /**
+   * Messages may have been missed, or publishes have failed: reload their subject here. A new `from` and `initial` then replace the value. It is
+   * repeated if it throws, and with a snapshot until a new one has closed the gap.
+   */
+  onGap?(gap: Gap): unknown
   /** After a gap, rebuilds the value from `initial` and the kept messages that `from` names, such as `{ last: 50 }`. */
   readonly reloadOnGap?: boolean | undefined
 }
@@ -165,8 +169,7 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
   /** Where the last subscription stopped, if it followed a history. The next one continues there. */
   #position: string | undefined
   #loadedMs: number | undefined
-  /** The gap that `onGap` has yet to get, and the time at which its span ends, by `elapsedMs`. */
-  #unreported: readonly [gap: Gap, atMs: number] | undefined
+  #reloads: GapReloads | undefined
 
   constructor(client: AnyClient, source: ChannelSource, initial: Value) {
     super(client, source.name, {
@@ -193,7 +196,7 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
     const recovers = reaction.onGap !== undefined || reaction.reloadOnGap === true
     const isSnapshot = (recovers || reaction.itemKey !== undefined) && isPosition(start.from)
     const isNew = isSnapshot && this.#snapshots.isNew(start.initial, this.state.value, isEcho)
-    this.#recovery.offer(start, isNew)
+    this.#recovery.offer(start, isNew, isEcho)
     if (isNew && !(recovers && this.#recovery.hasHole)) this.#startOver(start)
     else this.#recover()
   }
@@ -220,6 +223,17 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
       throw new TypeError("reloadOnGap needs from: { last: count } or 'start'")
     this.#endRetries = retryWhenAllowed(this.#client, () => this.#subscription)
     this.#subscription = this.#subscribe(this.#position ?? from, this.#listeners, this.#loadedMs)
+    this.#reloads ??= new GapReloads({
+      ...this.#subscription.host,
+      subscription: () => this.#subscription,
+      recovery: () => this.#recovery,
+      onGap: (gap) => this.reaction.onGap?.(gap),
+      recover: (startsOver) => {
+        if (startsOver) this.#dropSuccessor()
+        this.#recover()
+      },
+      changed: () => this.#status(this.#subscription?.status ?? 'ended'),
+    })
     this.#status(this.#subscription.status)
   }
 
@@ -235,10 +249,7 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
     gap: (gap) => this.#gap(gap),
     outage: (span) => {
       // The history is complete, so only a new snapshot can add anything.
-      if (!this.reaction.onGap) return
-      this.#dropSuccessor()
-      if (!this.#recovery.hasHole) this.#recovery.gap(span.position)
-      this.#reportLater(span)
+      if (this.reaction.onGap) this.#reloads?.add(span, true)
     },
   }
 
@@ -261,7 +272,7 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
         latest,
         loadedMs,
         onOutage: (span) => to().outage?.(span),
-        onReload: () => this.#report(),
+        onReload: () => this.#reloads?.run(),
         on: {
           status: (status) => to().status?.(status),
           denied: (denial) => to().denied?.(denial),
@@ -301,15 +312,14 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
         this.change({ value })
         this.#status(this.#subscription?.status ?? 'ended')
         this.#listeners.caughtUp?.(undefined)
+        this.#reloads?.rebuilt()
       },
-      gap: (gap) => {
+      gap: () => {
         this.#dropSuccessor()
-        const { next, asksAgain } = this.#recovery.failed(attempt)
+        const next = this.#recovery.failed(attempt)
         // A newer snapshot may have arrived meanwhile.
         this.#recover()
-        if (this.#successor) return
-        if (next) this.#rebuild(next)
-        if (asksAgain) this.reaction.onGap?.(gap)
+        if (next && !this.#successor) this.#rebuild(next)
       },
     })
   }
@@ -347,29 +357,8 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
     this.#dropSuccessor()
     this.#recovery.gap(gap.position)
     this.#recover()
-    this.#reportLater(gap)
-  }
-
-  #reportLater(gap: Gap): void {
     // During a pause, `reloadOnGap` has to wait too.
-    if (!this.reaction.onGap && !this.reaction.reloadOnGap) return
-    const spanMs = Math.max(gap.spanMs, this.#dueGap?.spanMs ?? 0)
-    this.#unreported = [{ ...gap, spanMs }, elapsedMs(systemClock)]
-    this.#subscription?.reload()
-  }
-
-  /** The span of a gap ends when it is reported. */
-  get #dueGap(): Gap | undefined {
-    const [gap, atMs = 0] = this.#unreported ?? []
-    return gap && { ...gap, spanMs: gap.spanMs + Math.floor(elapsedMs(systemClock) - atMs) }
-  }
-
-  #report(): void {
-    const gap = this.#dueGap
-    if (!gap || this.#subscription?.status !== 'live') return
-    this.#unreported = undefined
-    this.#recover()
-    this.reaction.onGap?.(gap)
+    if (this.reaction.onGap || this.reaction.reloadOnGap) this.#reloads?.add(gap, false)
   }
 
   protected stop(): void {
@@ -377,6 +366,7 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
     this.#subscription = undefined
     this.#endRetries()
     this.#dropSuccessor()
+    this.#reloads?.stop()
     this.#position = subscription?.position
     this.#loadedMs = subscription?.loadedMs
     // A start in the history is still valid if nothing was read from it.
@@ -410,10 +400,11 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
   }
 
   #status(status: SubscriptionStatus): void {
-    this.changeStatus(status, this.#subscription !== undefined)
+    const paused = status === 'live' ? this.#reloads?.failure : undefined
+    this.changeStatus(paused ? 'pending' : status, this.#subscription !== undefined)
+    if (paused) this.change({ paused, denial: undefined })
     if (status !== 'live') return
-    // It may be from a subscription that has been replaced.
-    if (this.#unreported) this.#subscription?.reload()
+    this.#reloads?.resume()
     // A component that is shown again still has its old value, followed by a gap.
     if (this.#stoppedMs !== undefined)
       this.#gap({ spanMs: Math.ceil(elapsedMs(systemClock) - this.#stoppedMs) })

@@ -4,7 +4,7 @@ import { isUnknownPosition } from '../../../shared/protocol/snapshot.ts'
 import { isAfter } from '../../client/subscription/cursor.ts'
 import type { From } from '../../client/subscription/cursor.ts'
 
-/** Further calls of `onGap` for one gap, if its snapshots are too old. A source that always lags must not be asked in a loop. */
+/** Further calls of `onGap`, if its promise resolves and a new snapshot could be identical to the old. A cache may keep the old object then. */
 const MAX_REMINDERS = 2
 
 /** A value, and the place in the history from which messages are applied to it. */
@@ -46,10 +46,42 @@ export class GapRecovery<Value> {
     return this.#hole !== undefined
   }
 
-  /** @param hasOtherRows Two queries can share a position. */
-  offer(start: Start<Value>, hasOtherRows: boolean): void {
+  /** Only another snapshot can close the hole. */
+  get needsSnapshot(): boolean {
+    return this.hasHole && this.hasSnapshot
+  }
+
+  get hasSnapshot(): boolean {
+    return isPosition(this.offered.from) && this.offered.initial !== undefined
+  }
+
+  /**
+   * @param hasOtherRows Two queries can share a position.
+   * @param isEcho The store has caused this rendering, so a new object is no new snapshot.
+   */
+  offer(start: Start<Value>, hasOtherRows: boolean, isEcho: boolean): void {
+    const isOther = !isEcho && start.initial !== this.offered.initial
     this.offered = start
-    if (hasOtherRows) this.#used = undefined
+    if (hasOtherRows || (isOther && this.#isAtEnd)) this.#used = undefined
+  }
+
+  /** The promise of `onGap` has resolved. */
+  resolved(): void {
+    if (this.#hole && this.#isAtEnd && this.#hole.reminders++ >= MAX_REMINDERS)
+      this.#used = undefined
+  }
+
+  /** Nothing was published between the snapshot and the hole, so the next snapshot may have the same position. */
+  get #isAtEnd(): boolean {
+    const end = positionOf(this.#hole?.end)
+    return end !== undefined && !isAfter(end, positionOf(this.offered.from))
+  }
+
+  /** The history has no trace of what an outage has lost, so no snapshot from before its end will do. */
+  outage(end: string | undefined): void {
+    this.gap(end)
+    this.#used = this.offered.from
+    this.#floor = positionOf(end)
   }
 
   delivered(position: string | undefined): void {
@@ -87,25 +119,17 @@ export class GapRecovery<Value> {
     this.#floor = positionOf(from)
   }
 
-  /** An attempt met a gap itself. @returns The next best attempt, and whether to ask for another snapshot. */
-  failed({ from, initial, isPartial }: Attempt<Value>): {
-    next?: Attempt<Value> | undefined
-    asksAgain?: boolean
-  } {
+  /** An attempt met a gap itself. @returns The next best attempt. */
+  failed({ from, initial, isPartial }: Attempt<Value>): Attempt<Value> | undefined {
     const hole = this.#hole
     const position = positionOf(from)
-    if (!hole || isPartial) return {}
+    if (!hole || isPartial) return undefined
     hole.isReloaded = !position
-    if (!position) return {}
+    if (!position) return undefined
     this.#used = from
-    // A snapshot from before the gap is no answer to `onGap`, which is still to come.
-    const isAnswer = from !== hole.offered
     const isOlder = isAfter(positionOf(hole.end), position)
     if (isOlder && !isUnknownPosition(position)) this.#floor = position
-    return {
-      next: isOlder ? { from: hole.end, initial, isPartial: true } : undefined,
-      asksAgain: isAnswer && hole.reminders++ < MAX_REMINDERS,
-    }
+    return isOlder ? { from: hole.end, initial, isPartial: true } : undefined
   }
 }
 

@@ -12,10 +12,12 @@ import type {
 /** Options of a subscription to a list of channels. */
 export interface SubscriptionListOptions<Data = unknown, Name = string> extends Omit<
   EventSubscriptionOptions<Data>,
-  'onStale'
+  'onStale' | 'onChange'
 > {
   /** Load a channel's data here. It is called for each channel when it is first live, and whenever its messages may have been missed. */
   readonly onStale?: ((channel: Name) => unknown) | undefined
+  /** The same, and also after a message of that channel. */
+  readonly onChange?: ((channel: Name) => unknown) | undefined
 }
 
 /** A name, or a list of names. Undefined or null: not known yet. */
@@ -38,14 +40,13 @@ export function subscriptionGroup(
   let held = new Map<string, Store<SubscriptionSnapshot>>()
   let current: GroupStore
 
-  const memberOf = (name: string, { codec, on }: GroupOptions): Store<SubscriptionSnapshot> =>
+  const memberOf = (name: string, { codec }: GroupOptions): Store<SubscriptionSnapshot> =>
     held.get(name) ??
     new SubscriptionStore(client, name, {
       codec,
-      // Empty, because `onMessage` dispatches the events.
-      on: on && {},
       onMessage: (message) => isFirst(message) && deliver(current.options, message),
       onStale: () => current.options.onStale?.(name),
+      onChange: () => current.options.onChange?.(name),
     })
 
   return (names, options) => {
@@ -88,5 +89,6 @@ function combined(parts: readonly SubscriptionSnapshot[]): SubscriptionSnapshot 
     paused: parts.find(({ paused }) => paused)?.paused,
     loading: parts.some(({ loading }) => loading),
     retry: () => parts.forEach(({ retry }) => retry()),
+    reload: () => parts.forEach(({ reload }) => reload()),
   }
 }

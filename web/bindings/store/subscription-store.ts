@@ -11,7 +11,12 @@ import { LingeringStore, retryWhenAllowed, type DenialState } from './lingering-
 export interface SubscriptionOptions<Data = unknown> {
   /** Gets every message, in order. */
   readonly onMessage?: ((message: Message<Data>) => unknown) | undefined
-  /** Load your data here. It is called when the channel is first live, and whenever messages may have been missed or publishes have failed. */
+  /** Reload your list here, and throw if that fails. It runs as `onStale` does, and after messages too: at most once a second, while the page is visible. */
+  readonly onChange?: (() => unknown) | undefined
+  /**
+   * Load the data that your handlers change here. It is called when the channel is first live, and whenever messages may have been missed or
+   * publishes have failed. Messages wait for its promise. If it throws, it is repeated, and the status is `pending` until it succeeds.
+   */
   readonly onStale?: (() => unknown) | undefined
   /** False: nothing is subscribed, and the status is `pending`. Default true. */
   readonly enabled?: boolean
@@ -19,7 +24,7 @@ export interface SubscriptionOptions<Data = unknown> {
 
 /** {@link SubscriptionOptions} with named events. It is a type of its own, because `on` does not convert between types of data. */
 export interface EventSubscriptionOptions<Data = unknown> extends SubscriptionOptions<Data> {
-  /** A handler for each named event. Others are ignored. Events wait for the promise of `onStale`, which is repeated if it fails. */
+  /** A handler for each named event. Others are ignored. */
   readonly on?: EventHandlers<Data> | undefined
   /** Instead of the client's codec. It is read when a channel is subscribed. */
   readonly codec?: CodecName | undefined
@@ -29,6 +34,8 @@ export interface EventSubscriptionOptions<Data = unknown> extends SubscriptionOp
 export interface SubscriptionSnapshot extends DenialState {
   /** Asks again for a channel that is `denied`. The outcome shows in `status`. */
   readonly retry: () => void
+  /** Runs `onChange` and `onStale` now, or right after the call in flight. Call it when your filter or page changes. */
+  readonly reload: () => void
 }
 
 /** Passes a message to a component's callbacks. */
@@ -62,6 +69,7 @@ export class SubscriptionStore<Data = unknown> extends LingeringStore<Subscripti
       denial: undefined,
       paused: undefined,
       retry: () => this.retry(this.#subscription),
+      reload: () => this.#subscription?.reload(),
     })
     this.#client = client
     this.#name = name
@@ -74,23 +82,20 @@ export class SubscriptionStore<Data = unknown> extends LingeringStore<Subscripti
   }
 
   /** Asks for a call of `onStale`, as a gap does. */
-  reload(): void {
-    this.#subscription?.reload()
+  invalidate(): void {
+    this.#subscription?.invalidate()
   }
 
   protected start(): void {
-    if (this.#hasSkipped) {
-      this.#hasSkipped = false
-      if (this.options.on) this.#subscription?.reload()
-      else queueMicrotask(() => this.#call(() => this.options.onStale?.()))
-    }
+    if (this.#hasSkipped) this.#subscription?.reload()
+    this.#hasSkipped = false
     if (this.#subscription || this.#name === null || this.#name === undefined) return
     this.#endRetries = retryWhenAllowed(this.#client, () => this.#subscription)
     const options: Omit<SubscribeOptions, 'schema'> & BindingOptions = {
       ...this.binding,
-      hasEvents: this.options.on !== undefined,
       ...(this.options.codec && { codec: this.options.codec }),
       onStale: () => this.#call(() => this.options.onStale?.()),
+      onChange: () => this.#call(() => this.options.onChange?.()),
       on: {
         status: (status) => {
           this.changeStatus(status, this.#subscription !== undefined)

@@ -116,10 +116,10 @@ export function subscription<Of extends ChannelName>(
   options?: MaybeStore<SubscriptionListOptions<ChannelData<NoInfer<Of>>, NoInfer<Of>>>,
 ): ReadableStore<SubscriptionSnapshot>
 /**
- * Calls `on` and `onMessage` for each message while the store has subscribers, so read it in your markup. It keeps no data.
+ * Calls `on`, `onMessage` and `onChange` for messages while the store has subscribers, so read it in your markup. It keeps no data.
  *
  * @example
- * const orders = subscription(client, 'org:12:orders', { onMessage: apply, onStale: reload })
+ * const orders = subscription(client, 'org:12:orders', { onChange: load })
  * // in the markup: {$orders.error}
  */
 export function subscription<

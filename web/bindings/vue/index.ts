@@ -167,8 +167,8 @@ export interface VueSubscriptionOptions<Data = unknown> extends Omit<
 }
 
 /** A {@link SubscriptionSnapshot} with a ref for each value, so that it can be destructured. */
-export type VueSubscription = Pick<SubscriptionSnapshot, 'retry'> & {
-  readonly [Field in Exclude<keyof SubscriptionSnapshot, 'retry'>]-?: Readonly<
+export type VueSubscription = Pick<SubscriptionSnapshot, 'retry' | 'reload'> & {
+  readonly [Field in Exclude<keyof SubscriptionSnapshot, 'retry' | 'reload'>]-?: Readonly<
     Ref<SubscriptionSnapshot[Field]>
   >
 }
@@ -182,11 +182,11 @@ export function useSubscription<Name extends ChannelName>(
     Pick<VueSubscriptionOptions, 'enabled'>,
 ): VueSubscription
 /**
- * Calls `on` and `onMessage` for each message as long as the component, or the scope, lives. It keeps no data.
+ * Calls `on`, `onMessage` and `onChange` for messages as long as the component, or the scope, lives. It keeps no data.
  *
  * @param name May be a ref or a getter. Undefined or null: not known yet.
  * @example
- * const { status, error } = useSubscription(() => `org:${props.org}:orders`, { onMessage: apply, onStale: reload })
+ * const { status, error } = useSubscription(() => `org:${props.org}:orders`, { onChange: load })
  */
 export function useSubscription<
   Name extends ChannelName,
@@ -218,6 +218,7 @@ export function useSubscription(
     denial: computed(() => state.value.denial),
     paused: computed(() => state.value.paused),
     retry: () => state.value.retry(),
+    reload: () => state.value.reload(),
   }
 }
 

@@ -17,9 +17,7 @@ export interface BindingOptions {
   readonly rendered?: () => Promise<void>
   /** Publishes may have failed, although no message is missing. */
   readonly onOutage?: (span: Gap) => void
-  /** The handler dispatches named events. See `Loads`. */
-  readonly hasEvents?: boolean
-  /** See `Subscriber.reload`. */
+  /** See `Subscriber.invalidate`. */
   readonly onReload?: () => void
   /** See `Subscriber.loadedMs`. Given by a binding that continues an earlier subscription. */
   readonly loadedMs?: number | undefined
@@ -110,9 +108,19 @@ export class Handle extends Target {
     return this.isLost ? 'pending' : this.#status
   }
 
-  /** It is live, or would be without an outage of the server. */
+  /** It is live, or would be without an outage of the server or a failed load. */
   get isConfirmed(): boolean {
     return this.#isConfirmed && !this.isLost
+  }
+
+  /** A message that is published now arrives. */
+  get isReceiving(): boolean {
+    return this.isConfirmed && !this.#parts.isInterrupted()
+  }
+
+  /** The application's data is behind, although messages may arrive. */
+  protected isBehind(): boolean {
+    return false
   }
 
   unsubscribe(): Promise<void> {
@@ -148,7 +156,7 @@ export class Handle extends Target {
     else this.#parts.join(mayAsk)
   }
 
-  /** Changes the status. `live` shows as `pending` while the server cannot deliver. */
+  /** Changes the status. `live` shows as `pending` while the server cannot deliver, or the data is behind. */
   enter(status: SubscriptionStatus): void {
     this.isLost = false
     if (this.error && status !== 'ended') return
@@ -161,7 +169,7 @@ export class Handle extends Target {
       this.wasReady = true
       this.#ready.resolve()
     }
-    const shown = this.#isConfirmed && this.#parts.isInterrupted() ? 'pending' : status
+    const shown = this.#isConfirmed && (!this.isReceiving || this.isBehind()) ? 'pending' : status
     if (this.#status === shown) return
     this.#status = shown
     this.emit('status', shown)

@@ -79,7 +79,7 @@ export class Outages {
   advance(handle: Handle): void {
     const link = this.#parts.link()
     if (handle.status === 'ended') this.#due.delete(handle)
-    if (!link || this.#asked || handle.status !== 'live' || !this.#due.has(handle)) return
+    if (!link || this.#asked || !handle.isReceiving || !this.#due.has(handle)) return
     this.#asked = link
     // Any reply will do. It follows the gaps of the subscriptions that were sent before.
     link.send(['PING', RELOAD_PING], {
@@ -93,6 +93,6 @@ export class Outages {
   #run(): void {
     this.#asked = undefined
     for (const [handle, reload] of Array.from(this.#due))
-      if (handle.status === 'live' && this.#due.delete(handle)) reload()
+      if (handle.isReceiving && this.#due.delete(handle)) reload()
   }
 }

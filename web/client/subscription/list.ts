@@ -13,11 +13,13 @@ export interface SubscriptionList<Name = string> {
   readonly ready: Promise<void>
   /** Replaces the list. The channels that stay in it miss no message. */
   set(this: void, channels: readonly Name[]): void
+  /** Calls `reload` of each channel's subscription. */
+  reload(this: void): void
   /** Ends all its subscriptions. */
   unsubscribe(this: void): Promise<void>
 }
 
-type Member = Pick<Subscription, 'status' | 'ready' | 'unsubscribe'>
+type Member = Pick<Subscription, 'status' | 'ready' | 'reload' | 'unsubscribe'>
 
 /** Keeps one subscription for each name. */
 export function subscribeToList(
@@ -28,7 +30,6 @@ export function subscribeToList(
 ): SubscriptionList {
   const members = new Map<string, Member>()
   const isFirst = firstCopies()
-  const onStale: ((channel: string) => unknown) | undefined = options.onStale
   let isEnded = false
   const take = (message: Message<unknown>): unknown => isFirst(message) && handler?.(message)
   const set = (channels: readonly string[]): void => {
@@ -38,7 +39,10 @@ export function subscribeToList(
       if (!names.has(name) && members.delete(name)) void member.unsubscribe()
     for (const name of names) {
       if (members.has(name) && members.get(name)?.status !== 'ended') continue
-      members.set(name, add(name, take, { ...options, onStale: onStale && (() => onStale(name)) }))
+      const [onStale, onChange] = [options.onStale, options.onChange].map(
+        (load?: (channel: string) => unknown) => load && (() => load(name)),
+      )
+      members.set(name, add(name, take, { ...options, onStale, onChange }))
     }
   }
   const all = async (of: (member: Member) => Promise<void>): Promise<void> => {
@@ -55,6 +59,7 @@ export function subscribeToList(
       return ready
     },
     set,
+    reload: () => members.forEach((member) => member.reload()),
     unsubscribe: () => {
       isEnded = true
       return all((member) => member.unsubscribe())

@@ -47,9 +47,11 @@ export type FollowArguments<Data, More = unknown> =
   | readonly [options: Following<Data> & More]
   | readonly [handler: (message: RecordedMessage<Data>) => void, options: Following<Data> & More]
 
-interface ListOptions<Data, Name> extends Omit<Options<Data>, 'onStale'> {
+interface ListOptions<Data, Name> extends Omit<Options<Data>, 'onStale' | 'onChange'> {
   /** Load a channel's state here. It is called for each channel when it is first live, and after a gap or an outage. */
   readonly onStale?: ((channel: Name) => unknown) | undefined
+  /** The same, and also after a message of that channel. */
+  readonly onChange?: ((channel: Name) => unknown) | undefined
 }
 
 /** A list of channels. */

@@ -13,7 +13,7 @@ import { isAfter, justBefore } from './cursor.ts'
 import type { Cursor, From } from './cursor.ts'
 import type { Decoder } from './decoder.ts'
 import type { Reader } from './feed.ts'
-import { Loads } from './loads.ts'
+import { Loads, type LoadsHost, type LoadsParts } from './loads.ts'
 import { MessageBuffer } from './message-buffer.ts'
 import type { BufferOptions, Waiting } from './message-buffer.ts'
 import { Sequence } from './sequence.ts'
@@ -46,10 +46,11 @@ export interface SubscribeOptions {
   readonly latest?: boolean | undefined
   /**
    * Load the channel's state here. It is called when the subscription is first live, and once it is live after a gap or an outage of the
-   * server. With it, a channel that has a history rule resumes after a reconnect. Named events wait for its promise, and it is then
-   * repeated if it fails.
+   * server. Messages wait for its promise. If it throws, it is repeated, and the subscription is `pending` until it succeeds.
    */
   readonly onStale?: (() => unknown) | undefined
+  /** Reload a list here. It runs as `onStale` does, and after messages too: at most once a second, while the page is visible. It holds no message back. */
+  readonly onChange?: (() => unknown) | undefined
   /** Limits of the buffer for `for await`. */
   readonly buffer?: BufferOptions
   /** Ends the subscription when it is aborted. */
@@ -61,6 +62,7 @@ export interface SubscribeOptions {
 /** Parts of a subscriber. */
 export interface SubscriberParts extends HandleParts {
   readonly kind: SubscriptionKind
+  readonly nameBytes: Uint8Array
   readonly handler: MessageHandler<unknown> | undefined
   readonly options: SubscribeOptions & BindingOptions
   readonly decode: Decoder
@@ -94,6 +96,7 @@ type Untyped = Omit<Subscription<unknown>, 'addEventListener' | 'removeEventList
 export class Subscriber extends Handle implements Untyped {
   readonly kind: SubscriptionKind
   readonly reader: Reader
+  readonly host: LoadsHost
   /** It has `from` or `latest`, so a plain subscription is no substitute. */
   readonly needsHistory: boolean
   /** The start of the gap that it would have, while it is behind the other subscribers of its channel. By `elapsedMs`. */
@@ -102,7 +105,9 @@ export class Subscriber extends Handle implements Untyped {
   loadedMs: number | undefined
   readonly #parts: SubscriberParts
   readonly #sequence = new Sequence()
-  readonly #loads: Loads | undefined
+  readonly #onStale: Loads | undefined
+  readonly #onChange: Loads | undefined
+  readonly #loads: Loads[]
   #buffer: MessageBuffer
   #caughtUp = deferred()
   /** Messages are buffered for an iterator: no handler or listener takes them. */
@@ -121,26 +126,32 @@ export class Subscriber extends Handle implements Untyped {
 
   constructor(parts: SubscriberParts) {
     super(parts)
-    const { cursor, options } = parts
+    const { cursor, options, environment, events, kind, name, nameBytes } = parts
     this.#parts = parts
-    this.kind = parts.kind
+    this.kind = kind
     this.needsHistory = Boolean(options.from) || cursor.isLatest
     this.#buffer = this.#newBuffer()
-    this.#keeps = !parts.handler
+    this.#keeps = !parts.handler && !options.onChange
     this.#delivered = cursor.position
-    if (cursor.position && !options.onStale) {
+    this.host = {
+      environment,
+      report: (cause) => {
+        const message = `The load has failed: ${String(cause)}`
+        const pause = { kind, name, nameBytes, code: 'LOADFAILED', message, cause }
+        events.report(cause)
+        events.emit('paused', pause)
+        return pause
+      },
+    }
+    this.#onStale = this.#loadsOf(options.onStale, {
+      isSending: () => parts.isSending(name),
+      hold: (until) => this.#sequence.run(until, this.#delivered, () => this.#noteRoom()),
+    })
+    this.#onChange = this.#loadsOf(options.onChange, { isPaced: true })
+    this.#loads = [this.#onStale, this.#onChange].filter((each) => each !== undefined)
+    if (cursor.position && !this.hasLoads) {
       this.#loadedAt = cursor.position
       this.loadedMs = options.loadedMs ?? parts.outages.nowMs
-    }
-    if (options.hasEvents && options.onStale) {
-      this.#loads = new Loads({
-        environment: parts.environment,
-        load: options.onStale,
-        isSending: () => parts.isSending(this.name),
-        hold: (until) => this.#sequence.run(until, this.#delivered, () => this.#noteRoom()),
-        again: () => this.reload(),
-        report: (error) => parts.events.report(error),
-      })
     }
     this.reader = {
       cursor,
@@ -176,7 +187,12 @@ export class Subscriber extends Handle implements Untyped {
     return this.#buffer.first !== undefined || this.#sequence.length > 0
   }
 
-  /** A {@link reload} waits for its time. */
+  /** It has `onStale` or `onChange`, and so resumes where it can: a gap would cost a load. */
+  get hasLoads(): boolean {
+    return this.#loads.length > 0
+  }
+
+  /** An {@link invalidate} waits for its time. */
   get isReloadDue(): boolean {
     return this.#parts.outages.isDue(this)
   }
@@ -227,15 +243,23 @@ export class Subscriber extends Handle implements Untyped {
     if (status === 'live' && !this.wasReady) {
       this.loadedMs ??= outages.nowMs
       // No call may come from within `subscribe`.
-      if (this.#parts.options.onStale) queueMicrotask(this.#load)
+      if (this.hasLoads) queueMicrotask(this.#load)
     }
     super.enter(status)
     if (this.isConfirmed) this.#checkOutage()
     outages.advance(this)
+    for (const loads of this.#loads) loads.advance()
   }
 
-  /** Calls `onStale`, or a binding's `onReload`, when it is this page's time to reload. Causes that come before then share the call. */
   reload(): void {
+    // Later, so that a framework has applied the change of the query.
+    queueMicrotask(() => {
+      if (!this.error && this.status !== 'denied') for (const loads of this.#loads) loads.run(true)
+    })
+  }
+
+  /** Runs the loads, or a binding's `onReload`, when it is this page's time to reload. Causes that come before then share the call. */
+  invalidate(): void {
     this.#parts.outages.defer(this.#load, this)
   }
 
@@ -244,7 +268,7 @@ export class Subscriber extends Handle implements Untyped {
     const { cursor, decode, events, handler } = this.#parts
     const position = (this.#delivered = cursor.position)
     const isOwn = this.#parts.isOwn(raw)
-    if (isOwn) this.#loads?.outdate()
+    if (isOwn) this.#onStale?.outdate()
     this.#sequence.run(
       isOwn ? undefined : decode(raw),
       position && justBefore(position),
@@ -254,6 +278,8 @@ export class Subscriber extends Handle implements Untyped {
           if (this.listened.has('message')) this.dispatch('message', message)
           if (this.#keeps && !this.error) this.#keep({ message, position })
         }
+        // Also for a message that is skipped or invalid.
+        if (!this.error) this.#onChange?.change()
         this.#noteRoom()
       },
     )
@@ -265,7 +291,7 @@ export class Subscriber extends Handle implements Untyped {
     const gap: Gap = position ? { spanMs, position: formatPosition(position) } : { spanMs }
     this.#inOrder(this.#delivered, () => {
       // The first load is still to come otherwise.
-      if (this.#hasLoaded && this.#parts.options.onStale) this.reload()
+      if (this.#hasLoaded && this.hasLoads) this.invalidate()
       this.emit('gap', gap)
     })
   }
@@ -277,10 +303,31 @@ export class Subscriber extends Handle implements Untyped {
     // Its position stays before the messages that the application will never get.
     cursor.position = isClosed ? this.#taken : (this.#sequence.position ?? cursor.position)
     this.#sequence.clear()
-    this.#loads?.stop()
+    for (const loads of this.#loads) loads.stop()
     this.#caughtUp.reject(error)
     this.#buffer.end(isClosed ? undefined : error)
     super.end(error)
+  }
+
+  protected override isBehind(): boolean {
+    return this.#loads.some(({ failure }) => failure)
+  }
+
+  #loadsOf(load: (() => unknown) | undefined, traits: Partial<LoadsParts>): Loads | undefined {
+    const loads: Loads | undefined =
+      load &&
+      new Loads({
+        ...this.host,
+        ...traits,
+        load,
+        isConfirmed: () => this.isConfirmed,
+        again: () => this.invalidate(),
+        changed: () => {
+          if (this.isConfirmed) this.enter('live')
+          if (loads?.failure) this.emit('paused', loads.failure)
+        },
+      })
+    return loads
   }
 
   get #taken(): Position | undefined {
@@ -300,13 +347,13 @@ export class Subscriber extends Handle implements Untyped {
   }
 
   readonly #load = (): void => {
-    const { events, options, outages } = this.#parts
+    const { options, outages } = this.#parts
     this.#hasLoaded = true
     this.#loadedAt = undefined
     this.loadedMs = outages.nowMs
     if (this.error) return
-    if (this.#loads) this.#loads.run()
-    else events.guard(() => (options.onStale ? options.onStale() : options.onReload?.()))
+    for (const loads of this.#loads) loads.run()
+    options.onReload?.()
   }
 
   /** A position alone cannot show that the state is older than an outage, since the head of a gateway stands still during one. */
@@ -317,7 +364,7 @@ export class Subscriber extends Handle implements Untyped {
     this.#checkedOutage = last
     const { loadedMs = nowMs, position } = this
     if (loadedMs >= last.endMs && !(this.#loadedAt && isAfter(last.head, this.#loadedAt))) return
-    if (options.onStale) this.reload()
+    if (this.hasLoads) this.invalidate()
     options.onOutage?.({ spanMs: Math.ceil(nowMs - Math.min(loadedMs, last.endMs)), position })
   }
 

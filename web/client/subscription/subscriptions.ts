@@ -62,6 +62,7 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
     const subscriber: Subscriber = new Subscriber({
       kind,
       name: utf8Text(bytes),
+      nameBytes: bytes,
       handler,
       options,
       events,
@@ -88,7 +89,7 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
     if (needsHistory && kind !== 'channel')
       throw new TypeError('from and latest need subscribe(): only channels have a history')
     if (needsHistory) warnIfPattern(bytes)
-    const follows = needsHistory || (kind === 'channel' && options.onStale !== undefined)
+    const follows = needsHistory || (kind === 'channel' && subscriber.hasLoads)
     const id = (follows ? this.#followKind : kind) + key
     subscriber.start()
     return subscriber

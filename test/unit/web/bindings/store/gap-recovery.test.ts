@@ -2,6 +2,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { z } from 'zod'
 import { channelStore } from '../../../../../web/bindings/store/channel-store.ts'
 import type { ChannelOptions } from '../../../../../web/bindings/store/channel-store.ts'
+import { systemClock } from '../../../../../web/client/browser-environment.ts'
 import { TestServer } from '../../../../../web/testing/index.ts'
 import { memoryClient } from '../../../../support/client/memory-client.ts'
 import { settled } from '../../../../support/client/session-bed.ts'
@@ -14,11 +15,14 @@ type Options = ChannelOptions<string, string[]>
  * - load, offer: the backend takes a snapshot; the page gets the oldest one that is on its way.
  * - turn: the page's query changes to one whose only row is "x".
  * - inline: a rendering with a new position, and the first rows in a new array.
+ * - wait: enough time for one repeat of `onGap`.
  * - stage: "z" is stored, and not published yet.
  */
 async function play(script: string, options: object = {}) {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+  onTestFinished(() => void vi.useRealTimers())
   const server = new TestServer({ history: { room: { count: 3 } } })
-  const client = memoryClient(server.WebSocket)
+  const client = memoryClient(server.WebSocket, undefined, { clock: systemClock })
   onTestFinished(() => client.close())
   const rows = new Set<string>()
   const publish = (letter: string): void => {
@@ -28,6 +32,7 @@ async function play(script: string, options: object = {}) {
   const load = () => ({ from: server.position, initial: [...rows] })
   const loaded: ReturnType<typeof load>[] = []
   const onGap = vi.fn<() => void>()
+  client.on('error', () => undefined)
   publish('a')
   const store = channelStore<string, string[]>(client, 'room', {
     ...load(),
@@ -43,6 +48,7 @@ async function play(script: string, options: object = {}) {
     on: () => client.retry(),
     load: () => loaded.push(load()),
     offer: () => store.offer(loaded.shift() ?? load()),
+    wait: () => vi.advanceTimersByTimeAsync(4100),
     stage: () => rows.add('z'),
     turn: () => (rows.clear(), rows.add('x')),
     inline: () => store.offer({ from: server.position, initial: ['a'] }),
@@ -52,33 +58,38 @@ async function play(script: string, options: object = {}) {
   await settled()
   for (const group of script.split(' ')) {
     for (const word of group.split('+')) {
-      if (steps[word]) steps[word]()
+      if (word === 'wait') await steps[word]()
+      else if (steps[word]) steps[word]()
       else word.split('').forEach(publish)
     }
     await settled()
   }
-  expect(store.snapshot()).toMatchObject({ status: 'live', loading: false })
+  const { status, loading, paused } = store.snapshot()
+  expect([status, loading]).toEqual([paused ? 'pending' : 'live', false])
   expect(server.subscribers('room')).toBe(1)
-  return { value: shown.at(-1), gaps: onGap.mock.calls.length, shown }
+  return { value: shown.at(-1), gaps: onGap.mock.calls.length, shown, paused: paused?.code }
 }
 
-const CASES: [name: string, script: string, value: string, gaps: number][] = [
+const CASES: [name: string, script: string, value: string, gaps: number, paused?: string][] = [
   ['a new snapshot', 'off bcde on f offer g', 'abcdefg', 1],
   ['messages while it loads', 'off bcde on load fg offer+h i', 'abcdefghi', 1],
   ['a snapshot that is ahead of the socket', 'off bcde on f+offer g', 'abcdefg', 1],
   ['a snapshot before the gap is seen', 'off bcde offer on f', 'abcdef', 0],
   ['an older snapshot that the history continues', 'off bc load de on offer f', 'abcdef', 1],
-  ['a snapshot that is too old', 'off b load cdef on g offer', 'abg', 2],
-  ['a good snapshot after that', 'off b load cdef on g offer offer', 'abcdefg', 2],
-  ['a snapshot that takes too long', 'off bcde on load fghi offer offer', 'abcdefghi', 2],
+  ['a snapshot that is too old', 'off b load cdef on g offer wait', 'abg', 2, 'LOADFAILED'],
+  ['a good snapshot after that', 'off b load cdef on g offer wait offer wait', 'abcdefg', 2],
+  ['a snapshot that takes too long', 'off bcde on load fghi offer wait offer', 'abcdefghi', 2],
   ['a snapshot that lacks shown messages', 'b load c off defg on offer h', 'abch', 1],
   ['an unchanged position', 'load off bcde on f offer', 'af', 1],
   [
     'snapshots that always lag',
-    'off b load c load d load e load fghi on offer offer offer offer',
+    'off b load c load d load e load fghi on offer offer wait offer offer wait',
     'abcde',
     3,
+    'LOADFAILED',
   ],
+  ['no answer', 'off bcde on f wait', 'af', 2, 'LOADFAILED'],
+  ['an answer to the repeat', 'off bcde on wait offer f wait wait', 'abcdef', 2],
   ['two gaps', 'off bcde on offer off fghi on offer j', 'abcdefghij', 2],
   [
     'two gaps before the first snapshot',
@@ -98,10 +109,10 @@ const CASES: [name: string, script: string, value: string, gaps: number][] = [
   ['an inline initial value at a later position', 'b inline c inline d', 'abcd', 0],
 ]
 
-test.each(CASES)('%s: "%s" shows %s', async (_name, script, value, gaps) => {
-  expect(await play(script)).toMatchObject({ value, gaps })
+test.each(CASES)('%s: "%s" shows %s', async (_name, script, value, gaps, paused) => {
+  expect(await play(script)).toMatchObject({ value, gaps, paused })
   const schema = z.string().refine(() => Promise.resolve(true))
-  expect(await play(script, { schema })).toMatchObject({ value, gaps })
+  expect(await play(script, { schema })).toMatchObject({ value, gaps, paused })
 })
 
 test('the value changes in one step', async () => {

@@ -9,8 +9,12 @@ const READERS = {
     const subscription = client.subscribe('a', { onStale })
     return () => subscription.status
   },
+  onChange(client, onChange) {
+    const subscription = client.subscribe('a', { onChange })
+    return () => subscription.status
+  },
   onGap(client, onGap, from = '7-9') {
-    const store = channelStore(client, 'a', { from, initial: [], onGap })
+    const store = channelStore(client, 'a', { from, onGap })
     store.subscribe(() => undefined)
     return () => store.snapshot().status
   },
@@ -27,6 +31,7 @@ async function start(reader, from?) {
     server.socket.push('xposition', '7-9')
   }
   confirm()
+  await settle()
   await server.pass(5000)
   reload.mockClear()
   /** Answers the request for a time. @returns The reloads so far. */
@@ -122,4 +127,24 @@ test('a snapshot after an outage replaces the value, even if it has the rows of 
   server.socket.receive('+respcast-reload\r\n')
   await settle()
   expect(store.snapshot()).toMatchObject({ value: [], gap: undefined })
+})
+
+test.each([
+  ['a new object with the same rows', (store) => store.offer({ from: '7-9', initial: [] }), 1],
+  ['a promise, and a cache that keeps the old object', () => Promise.resolve(), 3],
+])('an outage without a new position ends with %s', async (_name, answer, calls) => {
+  const { server, client } = await online()
+  client.on('error', () => undefined)
+  const onGap = vi.fn(() => answer(store))
+  const store = channelStore(client, 'a', { from: '7-9', initial: [], onGap })
+  store.subscribe(() => undefined)
+  server.socket.confirm('xsubscribe', 'a')
+  server.socket.push('xposition', '7-9')
+  await server.pass(100)
+  server.socket.push('outage', '7-9', 1, 0)
+  for (let second = 0; second < 120; second++) {
+    for (const [, text] of server.socket.commands()) server.socket.receive(`+${text}\r\n`)
+    await server.pass(1000)
+  }
+  expect([store.snapshot().status, onGap.mock.calls.length]).toEqual(['live', calls])
 })

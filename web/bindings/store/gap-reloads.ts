@@ -1,0 +1,114 @@
+import { inTime } from '../../../shared/base/in-time.ts'
+import { deferred } from '../../client/deferred.ts'
+import { elapsedMs } from '../../client/elapsed.ts'
+import { Loads, type LoadsHost } from '../../client/subscription/loads.ts'
+import type { Subscriber } from '../../client/subscription/subscriber.ts'
+import type { Gap, Pause } from '../../client/types.ts'
+import type { GapRecovery } from './gap-recovery.ts'
+
+/** `onGap` may return before its snapshot has been rendered, as `router.refresh()` does. */
+const SNAPSHOT_WAIT_MS = 2000
+
+interface GapReloadsParts extends LoadsHost {
+  subscription(): Subscriber | undefined
+  recovery(): Pick<GapRecovery<unknown>, 'hasSnapshot' | 'needsSnapshot' | 'outage' | 'resolved'>
+  onGap(gap: Gap): unknown
+  /** Rebuilds the value if it can. @param startsOver A rebuild that has begun is from too old a snapshot. */
+  recover(startsOver: boolean): void
+  /** {@link GapReloads.failure} has changed. */
+  changed(): void
+}
+
+/** Calls the `onGap` of a channel's store until it has succeeded. It outlives the subscriptions, since each snapshot brings another. */
+export class GapReloads {
+  readonly #parts: GapReloadsParts
+  readonly #loads: Loads
+  /** The last gap, with its start by `elapsedMs`. Its span ends when it is reported. */
+  #gap: Omit<Gap, 'spanMs'> = {}
+  #sinceMs = 0
+  #isReported = true
+  #hasOutage = false
+  /** It waits for the time that the server assigns. */
+  #isWaiting = false
+  #closed = deferred()
+
+  constructor(parts: GapReloadsParts) {
+    this.#parts = parts
+    this.#loads = new Loads({
+      ...parts,
+      load: () => this.#load(),
+      isConfirmed: () => parts.subscription()?.isConfirmed === true,
+      again: () => this.#ask(),
+    })
+  }
+
+  get failure(): Pause | undefined {
+    return this.#loads.failure
+  }
+
+  add({ spanMs, ...gap }: Gap, isOutage: boolean): void {
+    const isMerged = !this.#isReported || this.failure
+    this.#sinceMs = Math.min(this.#nowMs - spanMs, isMerged ? this.#sinceMs : Infinity)
+    this.#gap = gap
+    this.#isReported = false
+    this.#hasOutage ||= isOutage
+    this.#ask()
+  }
+
+  /** The store's subscription is live. It may have replaced the one that asked for a time. */
+  resume(): void {
+    if (this.#isWaiting) this.#ask()
+    this.#loads.advance()
+  }
+
+  /** The assigned time has come. */
+  run(): void {
+    if (!this.#isWaiting) return
+    this.#isWaiting = false
+    this.#loads.run()
+  }
+
+  /** A snapshot has replaced the value. */
+  rebuilt(): void {
+    if (this.#parts.recovery().needsSnapshot) return
+    this.#closed.resolve()
+    // That load calls nothing, and ends the failure.
+    if (this.failure && this.#isReported) this.#loads.run()
+  }
+
+  /** An unfinished load continues after {@link resume}. */
+  stop(): void {
+    if (this.#loads.stop()) this.#isWaiting = true
+  }
+
+  #ask(): void {
+    this.#isWaiting = true
+    this.#parts.subscription()?.invalidate()
+  }
+
+  async #load(): Promise<void> {
+    const parts = this.#parts
+    const { clock } = parts.environment
+    if (this.#isReported && parts.recovery().hasSnapshot && !parts.recovery().needsSnapshot) return
+    // Not earlier, or the answer to the previous call could close it.
+    if (this.#hasOutage) parts.recovery().outage(this.#gap.position)
+    parts.recover(this.#hasOutage)
+    this.#isReported = true
+    this.#hasOutage = false
+    const result = parts.onGap({ spanMs: Math.round(this.#nowMs - this.#sinceMs), ...this.#gap })
+    await result
+    if (result instanceof Promise) parts.recovery().resolved()
+    parts.recover(false)
+    if (!parts.recovery().needsSnapshot) return
+    this.#closed = deferred()
+    await inTime(this.#closed.promise, undefined, (reject) =>
+      clock.after(SNAPSHOT_WAIT_MS, () =>
+        reject(new Error('onGap brought no snapshot that closes the gap')),
+      ),
+    )
+  }
+
+  get #nowMs(): number {
+    return elapsedMs(this.#parts.environment.clock)
+  }
+}
