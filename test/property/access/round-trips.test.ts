@@ -124,8 +124,7 @@ const ROWS = [
   ['a reconnect', 2, 4, 1, after((world) => world.cut())],
   ['a recheck', 3, 5, 2, after((world) => world.hosts[0].recheck('ann'))],
   ['a recheck of a channel', 3, 3, 2, after(recheckChannel, ONE_WAY_MS)],
-  // With TRY, the page is live before the server has its `PING respcast-recheck`, so it reconnects.
-  ['a recheck of a channel that has just opened', 5, 3, 2, after(recheckChannel)],
+  ['a recheck of a channel that has just opened', 3, 3, 2, after(recheckChannel)],
 ]
 
 describe.each(ROWS)('%s', (_name, count, countWithoutTry, requests, run, options) => {

@@ -5,6 +5,7 @@ import {
   parseCloseReason,
 } from '../../../shared/protocol/close-codes.ts'
 import { RECHECK_PING } from '../../../shared/protocol/recheck-ping.ts'
+import { RETRY_PING } from '../../../shared/protocol/retry-window.ts'
 import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { fitsSubprotocol, offerSubprotocols } from '../../../shared/protocol/subprotocol.ts'
 import type { ClientTimer, Environment, OpenSocket, Trace } from '../environment.ts'
@@ -169,7 +170,8 @@ export class Connection {
     this.#restartWaits = undefined
     this.#refusedTokens = 0
     this.#arm(this.#settings.reconnect?.resetAfterMs ?? 10_000, () => this.#resetBackoff())
-    if (this.access.policy) link.request(['PING', RECHECK_PING], () => undefined)
+    if (this.access.policy && !link.tries?.runsUpgrade)
+      link.request(['PING', RECHECK_PING], () => undefined)
     this.#enter({ status: 'online' })
     this.access.connected()
     void this.#listener.online()
@@ -362,7 +364,7 @@ export class Connection {
           // It would give up before the plain upgrade.
           if ((reconnect?.maxAttempts ?? Infinity) < PLAIN_UPGRADE_EVERY - 1) return false
           if (this.#failedUpgrades === 0 && token && !inBand && owner?.expects?.(token) !== false)
-            this.#listener.opening(link)
+            this.#offer(link)
           return (
             this.access.policy !== undefined &&
             (this.#failedUpgrades + 1) % PLAIN_UPGRADE_EVERY !== 0
@@ -387,6 +389,15 @@ export class Connection {
     this.#arm(this.#settings.handshakeTimeoutMs, () => {
       this.abandon(ownCause('timeout', 'login timed out'))
     })
+  }
+
+  /** Puts commands into the upgrade. A recheck that found a subscription before its `PING` would close the connection. */
+  #offer(link: Link): void {
+    if (this.access.policy) {
+      link.request(['PING', RECHECK_PING], () => undefined)
+      link.request(['PING', RETRY_PING], (reply) => (link.isProbed ||= !(reply instanceof Error)))
+    }
+    this.#listener.opening(link)
   }
 
   #opened(inBand: boolean): void {

@@ -72,6 +72,8 @@ export class Link {
   #lagMs = 0
   /** The push `retry`: for this long, the server recognizes a repeated `XPUBLISH`. 0 if it is configured to recognize none. */
   retryWindowMs = 0
+  /** The server has answered the `PING` that asks for the pushes `retry` and `pipeline`. */
+  isProbed = false
   /** The push `pipeline`: the messages that may wait for their replies, and their bytes. Without it, as over server-sent events, they go one at a time. */
   pipeline = { messages: 1, bytes: 0 }
   /** The user of the last push `token accepted`, as a byte string. */

@@ -118,7 +118,7 @@ export class LatestQueue {
       this.#link = link
       this.#roundTripMs = Infinity
       // The answer has the server's rate.
-      link.call(['PING', RETRY_PING]).catch(() => undefined)
+      if (!link.isProbed) link.call(['PING', RETRY_PING]).catch(() => undefined)
     }
     // A sent message cannot be replaced, so more than fill a round trip would only wait behind a slow network or hook.
     const filling = Math.ceil(this.#roundTripMs / this.#intervalMs) || 1

@@ -66,8 +66,6 @@ export class Outbox {
   readonly #prepare: Prepare | undefined
   readonly #messages = new Set<Outgoing>()
   #bytes = 0
-  /** The link whose server was asked for its window. */
-  #probed: Link | undefined
   /** The link of the last command. */
   #used: Link | undefined
   readonly #flights: Flights
@@ -223,7 +221,7 @@ export class Outbox {
 
   /** Sends a message or the commands that must precede it, or rejects the message. */
   #attempt(link: Link, message: Outgoing): void {
-    const isProbed = link === this.#probed
+    const { isProbed } = link
     if (!isProbed) this.#send(link, ['PING', RETRY_PING])
     // The reply follows that of AUTH, and so the name of the user.
     else if (link.isLoggingIn) return this.#send(link, ['PING'])
@@ -288,7 +286,7 @@ export class Outbox {
   #succeeded(flight: Flight, receivers: number, link: Link): void {
     this.#flights.answered(flight, true)
     if (flight.checked) return this.#checked(flight.checked, receivers)
-    if (!flight.message) this.#probed = link
+    if (!flight.message) link.isProbed = true
     else this.#failures = this.#notBeforeMs = 0
     flight.message?.settle(receivers)
   }
@@ -314,10 +312,10 @@ export class Outbox {
       if (isRemembered && !isUnknown && error.prefix === 'TRYAGAIN' && this.#messages.has(message))
         this.#checks = checksAfter(this.#messages, this.#failures + 1)
       // XPUBLISH may have been disabled since the probe.
-      if (flight.hasId && error.prefix === 'ERR') this.#probed = undefined
-    } else if (isPermanent) {
+      if (link && flight.hasId && error.prefix === 'ERR') link.isProbed = false
+    } else if (link && isPermanent) {
       // The user may not PING, so the window stays 0.
-      this.#probed = link
+      link.isProbed = true
     }
     // A reconnect has its own backoff.
     if (isPermanent || error.code === 'ERR_LOST') return
