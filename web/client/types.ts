@@ -221,6 +221,8 @@ export interface Gap {
   readonly spanMs: number
   /** The position after which a subscription that follows a history continues. */
   readonly position?: string | undefined
+  /** The gap is among the kept messages that `from` has asked for. Starting from them again would meet it again. */
+  readonly replayed?: true
 }
 
 /**

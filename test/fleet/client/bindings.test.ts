@@ -1,4 +1,4 @@
-import { test } from 'vitest'
+import { expect, test } from 'vitest'
 import { channelStore } from '../../../web/bindings/store/channel-store.ts'
 import type { ChannelOptions } from '../../../web/bindings/store/channel-store.ts'
 import { connectBrowser } from '../../support/client/browser-client.ts'
@@ -56,3 +56,64 @@ test.each(CLIENTS)('over %s, bindings recover from a new epoch', async (_transpo
   await publish('d')
   await eventually(values).toEqual(['abcd', 'abcd', 'ad'])
 })
+
+test.each(CLIENTS)(
+  "over %s, a new page learns of the hole that a sole gateway's restart has left",
+  async (_transport, connect) => {
+    const upstream = await startStandalone()
+    open.onEnd(() => upstream.stop())
+    async function start() {
+      const server = await open.server({
+        directives: { upstream: upstream.url, history: 'room:*' },
+      })
+      const client = connect(server.wsUrl, {
+        token: await server.mint('42', { channels: ['*'] }),
+        codec: 'text',
+      })
+      open.onEnd(() => client.close())
+      await client.subscribe('room:2', { from: 'now' }).caughtUp
+      async function publish(text: string) {
+        await upstream.node.ask('PUBLISH', 'room:1', text)
+        await eventually(async () => (await client.history('room:1'))[0]?.text()).toBe(text)
+      }
+      async function replay() {
+        const seen = []
+        const room = client.subscribe('room:1', ({ data }) => seen.push(data), {
+          from: { last: 50 },
+          on: { gap: ({ replayed }) => seen.push(`gap, replayed: ${replayed}`) },
+        })
+        await room.caughtUp
+        await room.unsubscribe()
+        return seen
+      }
+      return { server, client, publish, replay }
+    }
+    const first = await start()
+    await first.publish('1')
+    expect(await first.replay()).toEqual(['1'])
+    first.client.close()
+    await first.server.stop()
+    await upstream.node.ask('PUBLISH', 'room:1', '2')
+
+    const { client, publish, replay } = await start()
+    expect(await replay()).toEqual(['1', 'gap, replayed: true'])
+    await publish('3')
+    expect(await replay()).toEqual(['1', 'gap, replayed: true', '3'])
+
+    let [reduced, gaps] = [0, 0]
+    const store = channelStore<string, string>(client, 'room:1', {
+      from: { last: 50 },
+      reloadOnGap: true,
+      initial: '',
+      reduce: (all, { data }) => (reduced++, all + data),
+      onGap: () => gaps++,
+    })
+    store.subscribe(() => undefined)
+    await eventually(() => gaps).toBe(1)
+    await publish('4')
+    await eventually(store.snapshot).toMatchObject({ value: '134', gap: { replayed: true } })
+    expect([reduced, gaps]).toEqual([3, 1])
+    // It shares the first one's subscription, and so reads the history by itself.
+    expect(await replay()).toEqual(['1', 'gap, replayed: true', '3', '4'])
+  },
+)

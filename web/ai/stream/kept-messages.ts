@@ -84,7 +84,8 @@ export class KeptMessages {
       from,
       signal: this.#signal,
       on: {
-        gap: () => this.#replay(),
+        // The frames' numbers show whether a gap among the kept ones has taken any.
+        gap: ({ replayed }) => replayed ?? this.#replay(),
         caughtUp: () => {
           if (this.#replays > 0) void this.#finishReplay()
           this.#replays = 0

@@ -314,7 +314,9 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
         this.#listeners.caughtUp?.(undefined)
         this.#reloads?.rebuilt()
       },
-      gap: () => {
+      gap: (gap) => {
+        // The kept messages are all that there is.
+        if (gap.replayed) return
         this.#dropSuccessor()
         const next = this.#recovery.failed(attempt)
         // A newer snapshot may have arrived meanwhile.
@@ -354,9 +356,11 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
 
   #gap(gap: Gap): void {
     this.change({ gap, position: gap.position })
-    this.#dropSuccessor()
-    this.#recovery.gap(gap.position)
-    this.#recover()
+    if (!gap.replayed) {
+      this.#dropSuccessor()
+      this.#recovery.gap(gap.position)
+      this.#recover()
+    }
     // During a pause, `reloadOnGap` has to wait too.
     if (this.reaction.onGap || this.reaction.reloadOnGap) this.#reloads?.add(gap, false)
   }

@@ -54,6 +54,10 @@ export class MessageBuffer {
     return this.#items[0]
   }
 
+  get length(): number {
+    return this.#items.length
+  }
+
   /** The number of further messages within the limits, which is at least one while it is empty. */
   get room(): number {
     const { messages, bytes } = this.#limits

@@ -1,4 +1,4 @@
-import { formatPosition } from '../../../shared/protocol/position.ts'
+import { formatPosition, parsePosition } from '../../../shared/protocol/position.ts'
 import type { Position } from '../../../shared/protocol/position.ts'
 import type { AnyCodec, CodecName } from '../codec.ts'
 import { deferred } from '../deferred.ts'
@@ -77,8 +77,8 @@ export interface SubscriberParts extends HandleParts {
   readonly outages: Outages
   /** See {@link Subscriber.uncertainMs}. */
   uncertainMs(): number
-  /** Messages of its followed channel are missing. */
-  missed(): void
+  /** Messages are missing. @param earlierMs Extends the span. @param kept See {@link Subscriber.gap}. */
+  missed(earlierMs?: number, kept?: Position): void
   /** The application has taken all that it was given. */
   drained(): void
 }
@@ -123,6 +123,11 @@ export class Subscriber extends Handle implements Untyped {
   #delivered: Position | undefined
   /** The last gap for dropped messages covers those up to here. */
   #droppedTo: Position | undefined
+  /** For messages without a position: since when the buffer has not been empty, and how many have followed the gap that it has had since. */
+  #backlog: { readonly sinceMs: number; afterGap?: number; needsGap?: boolean } | undefined
+  #isIterated = false
+  /** The last message, if it is of an earlier epoch than the server's. */
+  #earlier: Delivered | undefined
 
   constructor(parts: SubscriberParts) {
     super(parts)
@@ -158,11 +163,16 @@ export class Subscriber extends Handle implements Untyped {
       hasRoom: () => !this.#canWait || this.#buffer.room > this.#sequence.length,
       joined: () => this.enter('live'),
       deliver: (message) => {
+        if (cursor.last > 0) this.#checkEpoch(message)
         const isKnown = parts.hasSenders() && (this.#hadSenders || !message.replayed)
         this.deliver(isKnown && !message.sender ? { ...message, isFromBackend: true } : message)
       },
-      gap: () => parts.missed(),
+      gap: () => {
+        this.#earlier = undefined
+        parts.missed()
+      },
       caughtUp: () => {
+        this.#checkEpoch()
         this.#hadSenders = parts.hasSenders()
         this.#inOrder(cursor.position, () => {
           this.#caughtUp.resolve()
@@ -219,7 +229,7 @@ export class Subscriber extends Handle implements Untyped {
   }
 
   [Symbol.asyncIterator](): AsyncIterator<Message<unknown>, undefined> {
-    this.#keeps = this.isAwaited = true
+    this.#keeps = this.#isIterated = this.isAwaited = true
     return {
       next: () => this.#buffer.next(),
       // Leaving a loop does not wait for the server.
@@ -285,13 +295,17 @@ export class Subscriber extends Handle implements Untyped {
     )
   }
 
-  /** Reports a gap that ends at its cursor. */
-  gap(spanMs: number): void {
-    const { position } = this.#parts.cursor
-    const gap: Gap = position ? { spanMs, position: formatPosition(position) } : { spanMs }
+  /** Reports a gap that ends at its cursor. @param kept Instead, it follows this kept message. */
+  gap(spanMs: number, kept?: Position): void {
+    const position = kept ?? this.#parts.cursor.position
+    const gap: Gap = {
+      spanMs,
+      ...(position && { position: formatPosition(position) }),
+      ...(kept && { replayed: true }),
+    }
     this.#inOrder(this.#delivered, () => {
-      // The first load is still to come otherwise.
-      if (this.#hasLoaded && this.hasLoads) this.invalidate()
+      // Otherwise the first load is newer than the gap.
+      if (this.#hasLoaded && this.hasLoads && !kept) this.invalidate()
       this.emit('gap', gap)
     })
   }
@@ -368,12 +382,30 @@ export class Subscriber extends Handle implements Untyped {
     options.onOutage?.({ spanMs: Math.ceil(nowMs - Math.min(loadedMs, last.endMs)), position })
   }
 
+  /** Messages may have gone unrecorded between two epochs. The server reports that only to a follower that resumes. @param next Undefined: the replay has ended. */
+  #checkEpoch(next?: Delivered): void {
+    const { cursor, environment } = this.#parts
+    const epochOf = (message?: Delivered) =>
+      (parsePosition(message?.position ?? '') ?? cursor.position)?.epoch
+    const earlier = this.#earlier
+    this.#earlier = next?.replayed && epochOf(next) !== epochOf() ? next : undefined
+    if (earlier && epochOf(earlier) !== epochOf(next))
+      this.#parts.missed(
+        Math.max(environment.clock.wallMs() - (earlier.time ?? 0), 0),
+        this.#delivered,
+      )
+  }
+
   #newBuffer(): MessageBuffer {
     return new MessageBuffer(this.#parts.options.buffer, () => this.#noteRoom())
   }
 
   #noteRoom(): void {
-    if (!this.hasBacklog) this.#parts.drained()
+    if (this.hasBacklog) return
+    const backlog = this.#backlog
+    this.#backlog = undefined
+    if (backlog?.needsGap) this.#parts.missed(this.#parts.outages.nowMs - backlog.sinceMs)
+    this.#parts.drained()
   }
 
   #inOrder(position: Position | undefined, notify: () => void): void {
@@ -392,11 +424,28 @@ export class Subscriber extends Handle implements Untyped {
       const message = `Buffer overflow on ${this.name}: slow consumer`
       return void this.#parts.leave(new OverflowError('ERR_OVERFLOW', message))
     }
+    if (!item.position && !this.#parts.options.buffer) this.#checkDrops(dropped.length)
     if (dropped.length === 0) return
     this.#dropped += dropped.length
     this.emit('drop', this.#dropped)
     if (cursor.isLatest || !isAfter(dropped.at(-1)?.position, this.#droppedTo)) return
     this.#droppedTo = cursor.position
     this.#parts.missed()
+  }
+
+  /** A loop gets a gap at its first drop. If a message from after that gap is dropped too, it gets another once it has caught up. */
+  #checkDrops(count: number): void {
+    const { length } = this.#buffer
+    if (length === 0) return
+    const { outages } = this.#parts
+    const backlog = (this.#backlog ??= { sinceMs: outages.nowMs })
+    if (backlog.afterGap !== undefined)
+      backlog.needsGap ||= ++backlog.afterGap > length && count > 0
+    else if (count > 0) {
+      backlog.needsGap = !this.#isIterated
+      if (backlog.needsGap) return
+      backlog.afterGap = 0
+      this.#parts.missed(outages.nowMs - backlog.sinceMs)
+    }
   }
 }

@@ -1,4 +1,5 @@
 import { byteString, utf8Text } from '../../../shared/base/bytes.ts'
+import type { Position } from '../../../shared/protocol/position.ts'
 import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { NO_HISTORY, TRY } from '../../../shared/protocol/try.ts'
 import { bytesOf, warnIfPattern } from '../arguments.ts'
@@ -79,8 +80,8 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
         this.#join(this.entries.get(id) ?? this.#entryOf(kind, bytes, id), subscriber, mayAsk),
       leave: (error) => this.remove(id, subscriber, error),
       uncertainMs: () => this.#uncertainMs(id, subscriber),
-      missed: () => {
-        this.#missed(subscriber, this.#uncertainMs(id, subscriber))
+      missed: (earlierMs = 0, kept) => {
+        this.#missed(subscriber, this.#uncertainMs(id, subscriber) + earlierMs, kept)
         void this.askAll([])
       },
       drained: () => this.entries.get(id)?.feed?.resume(subscriber.reader),
@@ -355,10 +356,10 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
     void this.askAll([])
   }
 
-  #missed(subscriber: Subscriber, exactMs: number): void {
+  #missed(subscriber: Subscriber, exactMs: number, kept?: Position): void {
     const spanMs = Math.ceil(exactMs)
     this.#gapMs = Math.max(this.#gapMs ?? 0, spanMs)
-    subscriber.gap(spanMs)
+    subscriber.gap(spanMs, kept)
   }
 
   #uncertainMs(id: string, { behindSinceMs }: Subscriber): number {

@@ -149,6 +149,37 @@ describe('a buffer that is full', () => {
     expect(news.dropped).toBe(1)
   })
 
+  test.each([
+    ['one gap', 2000, {}, 1, 1],
+    ['another once it has caught up, if later messages were dropped too', 5000, {}, 1, 2],
+    ['no gap with a buffer of its own', 2000, { buffer: { messages: 1000 } }, 0, 0],
+  ])('a slow loop without history gets %s', async (_name, count, options, atOnce, inAll) => {
+    const spans = []
+    const { server, news } = await live({
+      ...options,
+      on: { gap: (gap) => spans.push(gap.spanMs) },
+    })
+    const loop = news[Symbol.asyncIterator]()
+    for (const round of [0, 1]) {
+      say(server, 'first')
+      await server.pass(700)
+      for (let at = 1; at < count; at++) say(server, String(at))
+      expect(spans).toHaveLength(round * inAll + atOnce)
+      for (let at = 0; at < 1000; at++) await loop.next()
+      expect(spans).toHaveLength((round + 1) * inAll)
+    }
+    expect(spans.filter((spanMs) => spanMs < 700)).toEqual([])
+  })
+
+  test('has no gap while nothing reads it, and one for a loop that starts later', async () => {
+    const gaps = []
+    const { server, news } = await live({ on: { gap: (gap) => gaps.push(gap) } })
+    for (let at = 0; at < 3000; at++) say(server, String(at))
+    expect(gaps).toHaveLength(0)
+    await take(news, 1000)
+    expect(gaps).toHaveLength(1)
+  })
+
   test('is not used where a handler takes the messages', async () => {
     const { server, client } = await online()
     let count = 0
