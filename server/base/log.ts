@@ -290,7 +290,6 @@ export const PEER_LINES = {
     text: 'publish hook failed because of one message, which was rejected',
   },
   invalidText: { level: 'warn', text: 'a message of the application was not published' },
-  lossyMessage: { level: 'warn', text: 'a message of a declared channel loses data as JSON' },
   hookLate: {
     level: 'warn',
     text: 'publish hook added late: until now, token sessions could publish without it; call onPublish directly after registering the plugin, or after attach',

@@ -1,4 +1,3 @@
-import type { LossWarning } from '../library/channels/encode.ts'
 import type { Family } from '../library/channels/family.ts'
 import { withChannels } from '../library/channels/payloads.ts'
 import { emitMethod } from '../library/emit.ts'
@@ -42,13 +41,8 @@ export function handleOf(
     },
   }
   if (!families) return methods
-  const warnOfLoss: LossWarning = (rule, losses) =>
-    peerLog.write('lossyMessage', () => ({
-      rule,
-      path: shown(losses, core.config.boolean('hide-user-data-from-log')),
-    }))
   // The application states the type: see `Register`.
-  return withChannels(methods, families, report, warnOfLoss) as RespcastMethods
+  return withChannels(methods, families, report) as RespcastMethods
 }
 
 /** Checks the arguments of `onPublish`. @throws TypeError */

@@ -1,5 +1,4 @@
 import { inspect } from 'node:util'
-import type { LossWarning } from '../library/channels/encode.ts'
 import type { Family } from '../library/channels/family.ts'
 import { SchemaTimeError } from '../library/channels/schema-time.ts'
 import { validating } from '../library/channels/validating.ts'
@@ -131,15 +130,13 @@ export class Hook {
     const call = { user, key, hasId: id !== undefined, startMs }
     // A schema is the application's function too, even before an endpoint.
     let isFunction = true
-    const warnOfLoss: LossWarning = (rule, losses) =>
-      peerLog.write('lossyMessage', () => ({ rule, path: shown(losses, limits.hidesUserData) }))
     const ask: HookHandler = (sent) => {
       const handler: HookHandler = (valid) => {
         isFunction = this.target === IN_APPLICATION
         // An endpoint may run the schema itself, and must not transform its output again.
         return this.#handler(isFunction ? valid : sent)
       }
-      return (families ? validating(families, handler, warnOfLoss, payer) : handler)(sent)
+      return (families ? validating(families, handler, payer) : handler)(sent)
     }
     let hasAnswered = false
     let giveUp: (error: Error) => void

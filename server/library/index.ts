@@ -2,7 +2,6 @@
 
 import { methodsOf, type OperationMethods } from '../../shared/operations/methods.ts'
 import { withParts } from './batching/parts.ts'
-import type { LossWarning } from './channels/encode.ts'
 import { familiesOf } from './channels/family.ts'
 import { withChannels } from './channels/payloads.ts'
 import { checkSetupOnce } from './channels/setup-check.ts'
@@ -93,8 +92,6 @@ export function createBackend(options: BackendOptions & { channels?: unknown } =
   const warn = (text: string, detail?: unknown): void =>
     console.warn(...(detail === undefined ? [`respcast: ${text}`] : [`respcast: ${text}:`, detail]))
   const report = (error: unknown): void => warn('a message was not published', error)
-  const warnOfLoss: LossWarning = (template, losses) =>
-    warn(`a message for '${template}' loses data as JSON: ${losses}`)
   const used = (): void => families && checkSetupOnce(families, backend, warn)
   const methodsWith = (changes?: Partial<Connection>): OperationMethods => {
     let transport: Transport | undefined
@@ -137,5 +134,5 @@ export function createBackend(options: BackendOptions & { channels?: unknown } =
         console.warn(`respcast: consume will retry after ${code} ${message}`),
     }),
   }
-  return families ? withChannels(backend, families, report, warnOfLoss, publishEvent) : backend
+  return families ? withChannels(backend, families, report, publishEvent) : backend
 }

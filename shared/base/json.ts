@@ -7,68 +7,46 @@ export type AsJson<Value> = Value extends string | number
       ? { [Key in keyof Value]: AsJson<Value[Key]> }
       : Value
 
-/** Gets the nested objects that a value loses, each as in `Set at rows[1].tags`. */
-export type OnLoss = (losses: readonly string[]) => void
-
-/** Paths can contain keys that users choose. */
-const MAX_REPORTED = 10
-const MAX_REPORTED_LENGTH = 200
-
 /**
  * `JSON.stringify` that loses no data unnoticed. It applies `toJSON`, and omits undefined properties.
  *
- * @param onLoss Makes it convert nested values as JSON does, which programs rely on in `publish`. It is called if an object arrives empty.
+ * @param converts For `publish`: of nested values, it rejects only bytes, and a `Set` or `Map` with items. The rest converts as in JSON.
  * @throws {TypeError} With the path of the value. The message continues a sentence, as in "The payload ...".
  */
-export function jsonOf(root: unknown, onLoss?: OnLoss): string {
+export function jsonOf(root: unknown, converts = false): string {
   const paths = new Map<unknown, string>()
-  const losses: string[] = []
   let problem: string | undefined
-  let json: string
   function check(this: Record<string, unknown>, key: string, value: unknown): unknown {
     const [parent, isItem] = [paths.get(this), Array.isArray(this)]
     const isRoot = parent === undefined
     const path = isItem ? `${parent}[${key}]` : parent ? `${parent}.${key}` : key
-    const isConverted = onLoss && (isRoot ? typeof value === 'number' : typeof value !== 'bigint')
-    if (isConverted) {
-      // Reading `this[key]` would run a getter again, such as the query of a lazy relation.
-      const lost = typeof value === 'object' && value && lostKind(value, value)
-      if (lost && Object.keys(value).length === 0) losses.push(`${lost} at ${path}`)
-    } else if (value !== undefined || isItem || isRoot) {
-      const lost = lostKind(this[key], value)
-      if (lost) throw new TypeError((problem = `, got ${lost}${path && ` at ${path}`}`))
-    }
+    const isConverted = converts && (isRoot ? typeof value === 'number' : typeof value !== 'bigint')
+    const isOmitted = value === undefined && !isItem && !isRoot
+    // Reading `this[key]` runs a getter again, such as the query of a lazy relation.
+    const lost = isConverted
+      ? containerKind(value, () => this[key])
+      : !isOmitted && lostKind(this[key], value)
+    if (lost) throw new TypeError((problem = `, got ${lost}${path && ` at ${path}`}`))
     if (typeof value === 'object') paths.set(value, path)
     return value
   }
   try {
-    json = JSON.stringify(root, check)
+    return JSON.stringify(root, check)
   } catch (cause) {
     const why = problem ?? `: ${cause instanceof Error ? cause.message : String(cause)}`
     throw new TypeError(`must be a JSON value${why}`, { cause })
   }
-  if (losses.length > 0) onLoss?.(losses)
-  return json
 }
 
-/**
- * Makes an {@link OnLoss} that warns only of new losses, and only of the first few. Paths that differ only in numbers count as one.
- *
- * @param reported The caller keeps it between messages.
- */
-export function warnOfNew(reported: Set<string>, warn: (losses: string) => void): OnLoss {
-  return (losses) => {
-    const fresh: string[] = []
-    for (const loss of losses) {
-      if (reported.size >= MAX_REPORTED) break
-      // Escaped, so that a key cannot forge a log line.
-      const text = JSON.stringify(loss.slice(0, MAX_REPORTED_LENGTH)).slice(1, -1)
-      const shape = text.replaceAll(/\d+/g, '0')
-      if (!reported.has(shape)) fresh.push(text)
-      reported.add(shape)
-    }
-    if (fresh.length > 0) warn(fresh.join(', '))
-  }
+/** Names bytes, or a `Set` or `Map` with items. @param given Returns the value before its `toJSON`, which a `Buffer` has. */
+function containerKind(value: unknown, given: () => unknown): string | undefined {
+  if (typeof value !== 'object' || value === null) return undefined
+  const tag = tagOf(value)
+  if (tag === 'Set' || tag === 'Map')
+    return (value as ReadonlySet<unknown>).size === 0 ? undefined : tag
+  if (ArrayBuffer.isView(value) || /^((Shared)?ArrayBuffer|Blob|File)$/.test(tag)) return tag
+  const isBuffer = Reflect.getOwnPropertyDescriptor(value, 'type')?.value === 'Buffer'
+  return isBuffer && ArrayBuffer.isView(given()) ? 'Buffer' : undefined
 }
 
 /** Names a value that JSON would drop, empty or distort. @param value The result of its `toJSON`, if it has one. */

@@ -4,7 +4,6 @@ import { bytesIn } from '../../../shared/base/bytes.ts'
 import { boundTo } from '../../../shared/base/options.ts'
 import { reportUnawaited } from '../../../shared/base/unawaited.ts'
 import { OPERATION_NAMES } from '../../../shared/operations/table.ts'
-import type { LossWarning } from '../../library/channels/encode.ts'
 import type { Family } from '../../library/channels/family.ts'
 import { withChannels } from '../../library/channels/payloads.ts'
 import type { ChannelRoute, ChannelRouteOptions } from '../../library/channels/types.ts'
@@ -50,8 +49,6 @@ const ASYNC_METHODS = [
 /** Builds the result of `embed`. */
 export function methodsOf(host: Host, families: readonly Family[]): object {
   const report = (error: unknown): void => host.report('a message was not published', error)
-  const warnOfLoss: LossWarning = (template, losses) =>
-    host.report(`a message for '${template}' loses data as JSON`, losses)
   const forward =
     (name: (typeof ASYNC_METHODS)[number]) =>
     (...given: unknown[]) => {
@@ -73,7 +70,7 @@ export function methodsOf(host: Host, families: readonly Family[]): object {
   }
   return {
     // Payloads are validated and encoded at the call, since the caller may change them while Respcast starts.
-    ...withChannels(raw, families, report, warnOfLoss),
+    ...withChannels(raw, families, report),
     ...handlersOf(host, families, ({ methods }) => methods),
     raw,
     close: () => host.stop(),

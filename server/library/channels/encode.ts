@@ -1,6 +1,6 @@
 // Turns a value for a declared channel into its payload.
 
-import { jsonOf, warnOfNew, type OnLoss } from '../../../shared/base/json.ts'
+import { jsonOf } from '../../../shared/base/json.ts'
 import { isNamedEvent } from '../../../shared/protocol/named-events.ts'
 import {
   describeIssues,
@@ -15,12 +15,6 @@ export type Eventually<Value> = Value | Promise<Value>
 
 /** The JSON text of a valid value, or a clause that says what is wrong with it. */
 export type Encoded = { readonly json: string } | { readonly problem: string }
-
-/** Warns that a family's messages arrive with empty objects. @param losses Their kinds and paths. */
-export type LossWarning = (template: string, losses: string) => void
-
-/** By family, not by backend, because serverless code makes a backend for each request. */
-const reportedLosses = new WeakMap<Family, Set<string>>()
 
 type Validate = (schema: Schema, value: unknown) => Eventually<SchemaResult<unknown>>
 
@@ -47,38 +41,23 @@ export function andThen<Value extends object, Result>(
 }
 
 /** Validates a page's message. @param text Undefined if it is not UTF-8. */
-export async function encodeFromPage(
-  family: Family,
-  text: string | undefined,
-  warn: LossWarning,
-): Promise<Encoded> {
+export async function encodeFromPage(family: Family, text: string | undefined): Promise<Encoded> {
   const data = text === undefined ? undefined : parsed(text)
   if (data === undefined) return { problem: 'is not JSON' }
   // With an id, it could pass for a copy of another sender's event.
   const own = family.events && isNamedEvent(data) ? { ...data, id: undefined } : data
-  return encode(family, own, warn, asynchronous)
+  return encode(family, own, asynchronous)
 }
 
 /** Validates a value, and serializes what its schema returns. */
-export function encode(
-  family: Family,
-  value: unknown,
-  warn: LossWarning,
-  validate = standard,
-): Eventually<Encoded> {
+export function encode(family: Family, value: unknown, validate = standard): Eventually<Encoded> {
   const { schema, events } = family
   if (events) return encodeEvent(events, value, validate)
   return andThen(schema ? validate(schema, value) : { value }, (result: SchemaResult<unknown>) =>
     result.issues
       ? { problem: `is invalid: ${describeIssues(result.issues)}` }
-      : serialize(result.value, onLossIn(family, warn)),
+      : serialize(result.value, true),
   )
-}
-
-function onLossIn(family: Family, warn: LossWarning): OnLoss {
-  const reported = reportedLosses.get(family) ?? new Set()
-  reportedLosses.set(family, reported)
-  return warnOfNew(reported, (losses) => warn(family.template, losses))
 }
 
 function encodeEvent(
@@ -98,9 +77,9 @@ function encodeEvent(
 }
 
 /** Serializes a value that needs no further validation. */
-export function serialize(value: unknown, onLoss?: OnLoss): Encoded {
+export function serialize(value: unknown, converts = false): Encoded {
   try {
-    return { json: jsonOf(value, onLoss) }
+    return { json: jsonOf(value, converts) }
   } catch (error) {
     return { problem: (error as Error).message }
   }

@@ -8,14 +8,7 @@ import { reportUnawaited } from '../../../shared/base/unawaited.ts'
 import { emitMethod } from '../emit.ts'
 import type { HookFunction } from '../hook-call.ts'
 import type { HookHandler, HookMethod, HookOptions } from '../hook.ts'
-import {
-  andThen,
-  encode,
-  serialize,
-  type Encoded,
-  type Eventually,
-  type LossWarning,
-} from './encode.ts'
+import { andThen, encode, serialize, type Encoded, type Eventually } from './encode.ts'
 import { matchChannel, noFamilyText, type Family } from './family.ts'
 import { withLiteralNames, type GuardedMethods } from './literal-names.ts'
 import { reportingUnvalidated, validating } from './validating.ts'
@@ -31,11 +24,10 @@ export function withChannels(
     GuardedMethods & { readonly hook: HookMethod },
   families: readonly Family[],
   report: (error: unknown) => void,
-  warn: LossWarning,
   publishEvent = raw.publish,
 ): object {
   const publish: OperationMethods['publish'] = async (channel, data, options) => {
-    const payload = payloadOf(families, channel, data, warn)
+    const payload = payloadOf(families, channel, data)
     // With a synchronous schema, calls that are not awaited keep their order.
     return raw.publish(channel, payload instanceof Promise ? await payload : payload, options)
   }
@@ -43,26 +35,20 @@ export function withChannels(
     if (!Array.isArray(messages)) throw badArgument('messages', 'must be an array')
     const encoded: BatchMessage[] = []
     for (const [at, message] of (messages as readonly BatchMessage[]).entries()) {
-      const payload = payloadOf(
-        families,
-        message?.channel,
-        message?.payload,
-        warn,
-        `messages[${at}].`,
-      )
+      const payload = payloadOf(families, message?.channel, message?.payload, `messages[${at}].`)
       encoded.push({ ...message, payload: payload instanceof Promise ? await payload : payload })
     }
     return raw.publishBatch(encoded, options)
   }
   const hook = (decide: HookFunction = () => undefined, options?: HookOptions): HookHandler =>
-    raw.hook(typeof decide === 'function' ? validating(families, decide, warn) : decide, options)
+    raw.hook(typeof decide === 'function' ? validating(families, decide) : decide, options)
   return {
     ...raw,
     ...withLiteralNames(raw, families),
     publish: (...args: Parameters<typeof publish>) => reportUnawaited(publish(...args), report),
     publishBatch: (...args: Parameters<typeof publishBatch>) =>
       reportUnawaited(publishBatch(...args), report),
-    emit: emitMethod(publishEvent, report, (...args) => eventPayloads(families, warn, ...args)),
+    emit: emitMethod(publishEvent, report, (...args) => eventPayloads(families, ...args)),
     hook,
     raw: { ...raw, hook: reportingUnvalidated(families, raw.hook) },
   }
@@ -73,19 +59,17 @@ function payloadOf(
   families: readonly Family[],
   channel: unknown,
   data: unknown,
-  warn: LossWarning,
   path = '',
 ): Eventually<string | Uint8Array> {
   const family = familyOf(families, channel, path)
   const accept = (encoded: Encoded): string => jsonIn(encoded, family, path)
   if (family.bytes) return bytesIn(data) ?? accept({ problem: 'must be bytes' })
-  return andThen(encode(family, data, warn), accept)
+  return andThen(encode(family, data), accept)
 }
 
 /** Runs each schema once, however many channels share it. */
 function eventPayloads(
   families: readonly Family[],
-  warn: LossWarning,
   channels: readonly string[],
   message: NamedEvent,
 ): Eventually<string[]> {
@@ -96,7 +80,7 @@ function eventPayloads(
       return { problem: 'cannot be an event: declare events' }
     const key = family.events?.get(message.event) ?? family
     const result =
-      results.get(key) ?? (family.events ? encode(family, message, warn) : serialize(message))
+      results.get(key) ?? (family.events ? encode(family, message) : serialize(message))
     results.set(key, result)
     return result
   })

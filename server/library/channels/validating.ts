@@ -6,7 +6,7 @@ import type {
 import type { HookFunction } from '../hook-call.ts'
 import type { HookMethod } from '../hook.ts'
 import { GUEST_PREFIX } from '../token-route/guests.ts'
-import { encodeFromPage, type LossWarning } from './encode.ts'
+import { encodeFromPage } from './encode.ts'
 import { matchChannel, type Family } from './family.ts'
 import { ALL_GUESTS, SchemaTime } from './schema-time.ts'
 
@@ -21,7 +21,6 @@ const times = new WeakMap<readonly Family[], SchemaTime>()
 export function validating<Message extends PublishHookMessage>(
   families: readonly Family[],
   hook: (message: Message) => unknown,
-  warn: LossWarning,
   payer?: string,
 ): (message: Message) => Promise<PublishHookAnswer> {
   const time = times.get(families) ?? new SchemaTime()
@@ -32,7 +31,7 @@ export function validating<Message extends PublishHookMessage>(
     const text = message.b64payload === undefined ? message.payload : undefined
     const encoded = await time.run(
       payer ?? (message.sub.startsWith(GUEST_PREFIX) ? ALL_GUESTS : message.user),
-      () => encodeFromPage(family, text, warn),
+      () => encodeFromPage(family, text),
     )
     if ('problem' in encoded) return { reject: `The message ${encoded.problem}` }
     const answer = readHookAnswer(await hook({ ...message, payload: encoded.json }))

@@ -43,17 +43,14 @@ let hasWarned = false
 /** A loss only warns: chunks often come from a library, and an error would end an answer that its readers can use. */
 function serialize(chunk: unknown): string {
   try {
-    return jsonOf(chunk, ([loss]) => warnOnce(`must be a JSON value, got ${loss}`))
+    return jsonOf(chunk, true)
   } catch (error) {
     const json = JSON.stringify(chunk)
-    warnOnce((error as Error).message)
+    if (!hasWarned)
+      console.warn(`respcast: a stream loses data. A chunk ${(error as Error).message}`)
+    hasWarned = true
     return json
   }
-}
-
-function warnOnce(problem: string): void {
-  if (!hasWarned) console.warn(`respcast: a stream loses data. A chunk ${problem}`)
-  hasWarned = true
 }
 
 /** Serializes a frame. @param chunks Results of {@link encodeChunk}. */

@@ -4,8 +4,8 @@ import { z } from 'zod'
 import { createBackend, defineChannels, payload } from '../../../server/library/index.ts'
 import { publishStore } from '../../../web/bindings/store/index.ts'
 import { TestServer } from '../../../web/testing/index.ts'
-import { printedLines, startApplication } from '../../support/application/declared.ts'
-import { LOST, Money, NESTED_LOST } from '../../support/application/lost-values.ts'
+import { startApplication } from '../../support/application/declared.ts'
+import { CONTAINERS, LOST, Money } from '../../support/application/lost-values.ts'
 import { memoryClient } from '../../support/client/memory-client.ts'
 
 const cycle = {}
@@ -20,6 +20,10 @@ const KEPT = [
   [Object.assign(new Money(), { a: 1 }), { a: 1 }],
   [{ a: undefined }, {}],
   [Object(5), 5],
+  [
+    { type: 'Buffer', data: [1] },
+    { type: 'Buffer', data: [1] },
+  ],
   [new Date(0), '1970-01-01T00:00:00.000Z'],
   [new URL('http://a.test'), 'http://a.test/'],
 ]
@@ -32,8 +36,7 @@ const CONVERTED = [
   ...[NaN, -Infinity, Symbol('a'), undefined, new Date(NaN)].map((value) => [[value], [null]]),
   [Array(1), [null]],
   [[Object.assign(new Error('a'), { code: 1 })], [{ code: 1 }]],
-  [[Float32Array.of(1)], [{ 0: 1 }]],
-  [[Buffer.of(1)], [{ type: 'Buffer', data: [1] }]],
+  [[Promise.resolve(1)], [{}]],
 ]
 
 const PLACES = [
@@ -90,11 +93,10 @@ const ENTRANCES = {
 
 /** Starts every kind of sender, and readers of what they send. */
 async function start() {
-  const printed = printedLines()
   const channels = declare()
   const password = 'p'.repeat(32)
   const directives = { 'http-api': 'yes', user: `backend on >${password} allchannels +@all` }
-  const { respcast, page, origin, warnings } = await startApplication(channels, { directives })
+  const { respcast, page, origin } = await startApplication(channels, { directives })
   const library = createBackend({
     channels,
     url: `${origin}/respcast`,
@@ -114,8 +116,7 @@ async function start() {
       all.page.connect(),
     ])
   }
-  const losses = () => [...printed, ...warnings].filter((line) => line.includes('loses data'))
-  return { all, arrived, losses }
+  return { all, arrived }
 }
 
 test.each(Object.keys(ENTRANCES))(
@@ -127,11 +128,11 @@ test.each(Object.keys(ENTRANCES))(
     const expected = []
     for (const [path, place] of PLACES) {
       await expect(send(place(cycle))).rejects.toThrow('circular')
-      const doubtful = [...LOST, ...NESTED_LOST, ...CONVERTED.map(([given]) => given)]
+      const doubtful = [...LOST, ...CONVERTED.map(([given]) => given)]
       const rejected = isStrict ? doubtful : path ? [] : LOST
-      for (const value of [1n, ...rejected])
+      for (const value of [1n, ...CONTAINERS, ...rejected])
         await expect(send(place(value))).rejects.toThrow(path || 'must be a JSON value, got')
-      const emptied = [...NESTED_LOST, ...(path ? LOST : [])].map((each) => [each, asJson(each)])
+      const emptied = (path ? LOST : []).map((each) => [each, asJson(each)])
       for (const [value, result] of [...KEPT, ...(isStrict ? [] : [...CONVERTED, ...emptied])]) {
         await send(place(value))
         expected.push(place(result))
@@ -141,30 +142,9 @@ test.each(Object.keys(ENTRANCES))(
   },
 )
 
-test.each(Object.keys(ENTRANCES).filter((name) => !name.includes('emit')))(
-  '%s warns once of each place where a value arrives empty, and only so often',
-  async (name) => {
-    const { all, losses } = await start()
-    const send = (value) => ENTRANCES[name](all, value)
-    for (const [value] of [...KEPT, ...CONVERTED]) await send({ value })
-    expect(losses()).toEqual([])
-
-    for (const length of [1, 2, 3]) {
-      const rows = Array.from({ length }, () => ({ tags: new Set('a') }))
-      await send({ cause: new Error('a'), rows })
-    }
-    expect(losses()).toEqual([expect.stringContaining('Error at cause, Set at rows[0].tags')])
-
-    for (const key of 'abcdefghijklmnopqrst') await send({ [key]: new Map() })
-    expect(losses()).toHaveLength(9)
-  },
-)
-
-test("a schema's output for a page's message arrives as JSON, with one warning", async () => {
-  const { all, arrived, losses } = await start()
-  for (const tag of 'ab') await all.page.publish('transformed', [tag])
-  await expect.poll(() => arrived).toEqual([{ tags: {} }, { tags: {} }])
-  expect(losses()).toEqual([expect.stringContaining('Set at tags')])
+test("a page's message is rejected if its schema returns a Set", async () => {
+  const { all } = await start()
+  await expect(all.page.publish('transformed', ['a'])).rejects.toThrow('Set at tags')
 })
 
 test('publish runs the getter of a lazy relation once', async () => {
@@ -178,12 +158,10 @@ test('publish runs the getter of a lazy relation once', async () => {
 })
 
 test('a page without declared channels converts as JSON does', async () => {
-  const printed = printedLines()
   const server = new TestServer()
   const client = memoryClient(server.WebSocket, { token: 'any', codec: 'json', retry: true })
   onTestFinished(() => client.close())
   await client.publish('a', [NaN, undefined, new Date(NaN)])
-  await client.publish('a', { tags: new Set('a') })
-  expect(printed).toEqual([expect.stringContaining('Set at tags')])
-  expect(server.published.map((each) => each.text())).toEqual(['[null,null,null]', '{"tags":{}}'])
+  await expect(client.publish('a', { tags: new Set('a') })).rejects.toThrow('Set at tags')
+  expect(server.published.map((each) => each.text())).toEqual(['[null,null,null]'])
 })

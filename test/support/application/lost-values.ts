@@ -11,15 +11,19 @@ export class Money {
 /** Values whose content `JSON.stringify` drops. */
 export const LOST: readonly unknown[] = [
   Object(NaN),
-  ...[new Set('a'), new Map([[1, 2]]), new WeakMap(), runInNewContext('new Set([1])'), /a/],
+  ...[new Set(), new Map(), new WeakMap(), /a/],
   ...[new Error('a'), new Money(), Object.create({ a: 1 })],
-  ...[new Blob(['a']), new Headers({ a: 'b' }), new URLSearchParams('a=b'), [1].values()],
-  { toJSON: () => new Set('a') },
+  ...[new Headers({ a: 'b' }), new URLSearchParams('a=b'), [1].values()],
 ]
 
-/** More of them, inside an object: a page's `publish` sends bytes as they are, and a schema may await a promise. */
-export const NESTED_LOST: readonly unknown[] = [
-  new ArrayBuffer(1),
-  new Uint8Array(0),
-  Promise.resolve(1),
+/** Collections and bytes, inside an object: a page's `publish` sends bytes as they are. */
+export const CONTAINERS: readonly unknown[] = [
+  ...[
+    new Set('a'),
+    new Map([[1, 2]]),
+    runInNewContext('new Set([1])'),
+    { toJSON: () => new Set('a') },
+  ],
+  ...[new ArrayBuffer(8), new SharedArrayBuffer(1), new DataView(new ArrayBuffer(1))],
+  ...[new Uint8Array(0), Float32Array.of(1), Buffer.of(1), new Blob(['a']), new File(['a'], 'a')],
 ].map((value) => ({ value }))

@@ -1,5 +1,5 @@
 import { byteString, utf8Bytes, utf8Text } from '../../../shared/base/bytes.ts'
-import { jsonOf, warnOfNew, type OnLoss } from '../../../shared/base/json.ts'
+import { jsonOf } from '../../../shared/base/json.ts'
 import { eventNameProblem } from '../../../shared/protocol/named-events.ts'
 import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { SOCKET_KEY, socketIdOf } from '../../../shared/protocol/socket-proof.ts'
@@ -46,9 +46,6 @@ export class Sender {
   readonly #names: PublishedNames | undefined
   readonly #outbox: Outbox
   readonly #latest: LatestQueue
-  readonly #onLoss = warnOfNew(new Set(), (losses) =>
-    console.warn(`Respcast: a message loses data as JSON: ${losses}`),
-  )
   /** The members that end this client's events. */
   #own: { readonly socket: string; readonly proof: string } | undefined
   /** The user whose messages wait. Undefined: the next one that logs in. */
@@ -193,7 +190,7 @@ export class Sender {
   /** @throws {TypeError} Or what the codec throws. */
   #encode(channel: Uint8Array, data: unknown): Uint8Array {
     const codec = this.#host.codecOf(utf8Text(channel))
-    const json = { encode: (value: unknown) => serialize(value, this.#onLoss) }
+    const json = { encode: (value: unknown) => serialize(value, true) }
     return bytesOf(payloadOf(data, codec === 'json' ? json : codecOf(codec)), 'A payload')
   }
 
@@ -202,9 +199,9 @@ export class Sender {
   }
 }
 
-function serialize(data: unknown, onLoss?: OnLoss): string {
+function serialize(data: unknown, converts = false): string {
   try {
-    return jsonOf(data, onLoss)
+    return jsonOf(data, converts)
   } catch (cause) {
     throw new TypeError(`A payload ${(cause as Error).message}`, { cause })
   }
