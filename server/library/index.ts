@@ -106,7 +106,7 @@ export function createBackend(options: BackendOptions & { channels?: unknown } =
     )
   }
   const methods = methodsWith()
-  // Applications rarely await an event, and rely on its order. So one batch is in flight at a time.
+  // Applications rarely await an event, and rely on its order across channels. So one batch is in flight at a time.
   const publishEvent = methodsWith({ concurrency: 1, autoBatch: true }).publish
   const issuer = tokenIssuer(
     () => {

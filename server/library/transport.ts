@@ -48,8 +48,7 @@ export class Transport {
     checkCall(input, options)
     const { signal, timeoutMs } = options
     const { slots, revocationSlots, hedgeSlots, batcher } = (this.#queues ??= this.#newQueues())
-    if (name === 'publish' && !('messages' in input) && this.#connection.autoBatch)
-      return batcher.publish(input, options)
+    if (name === 'publish' && !('messages' in input)) return batcher.publish(input, options)
     const operation = operationOf(name)
     const body = JSON.stringify(input)
     const key = operation.repeat === 'with-id' ? generatedId() : undefined
@@ -91,7 +90,7 @@ export class Transport {
   }
 
   #newQueues(): Queues {
-    const { concurrency, timeoutMs } = this.#connection
+    const { concurrency } = this.#connection
     // Calls before the next microtask come from the same incoming request.
     if (isRequestScoped()) void Promise.resolve().then(() => (this.#queues = undefined))
     const slots = new Slots(concurrency)
@@ -100,11 +99,12 @@ export class Transport {
       slots,
       hedgeSlots,
       revocationSlots: new Slots(concurrency, REVOCATION_LEASE_MS),
-      batcher: new Batcher(
-        (batch) => this.#sender.send(batch, slots, hedgeSlots),
-        this.#size,
-        timeoutMs,
-      ),
+      batcher: new Batcher({
+        ...this.#connection,
+        size: this.#size,
+        send: (batch) => this.#sender.send(batch, slots, hedgeSlots),
+        waitFor: (earlier, batch) => this.#sender.waitFor(earlier, batch),
+      }),
     }
   }
 }

@@ -77,20 +77,39 @@ export class Sender {
 
   /** @returns Undefined after the last failure. @throws The reason of the signal. */
   send(call: Call, slots: Slots | undefined, hedgeSlots: Slots): Promise<Fields | undefined> {
-    const { timeoutMs, calledMs, waitMs, signal } = call
-    // While the server answers earlier calls, waiting behind them does not use up the default timeout.
-    const startMs = (): number =>
-      timeoutMs === undefined ? Math.max(calledMs, this.#heardMs) : calledMs
+    const { timeoutMs, waitMs, signal } = call
     const send = (): Promise<Fields | undefined> =>
-      this.#retry(call, new Budget(this.#connection, timeoutMs, waitMs, startMs()), hedgeSlots)
+      this.#retry(
+        call,
+        new Budget(this.#connection, timeoutMs, waitMs, this.#startMs(call)),
+        hedgeSlots,
+      )
     if (slots === undefined) return send()
-    const queuedMs = (timeoutMs ?? this.#connection.timeoutMs) * QUEUED_SHARE
     return slots.run(
       send,
-      () => startMs() + queuedMs,
+      () => this.#queuedUntilMs(call),
       () => void call.failed(NOT_SENT),
       signal,
     )
+  }
+
+  /** Holds a call back until the signal of an earlier one aborts. @returns False if it has waited too long, and so has failed. */
+  async waitFor(earlier: AbortSignal, call: Call): Promise<boolean> {
+    for (let leftMs; (leftMs = this.#queuedUntilMs(call) - monotonicMs()) > 0;) {
+      if (earlier.aborted) return true
+      await sleep(leftMs, earlier)
+    }
+    call.failed(NOT_SENT)
+    return false
+  }
+
+  /** While the server answers earlier calls, waiting behind them does not use up the default timeout. */
+  #startMs({ timeoutMs, calledMs }: Call): number {
+    return timeoutMs === undefined ? Math.max(calledMs, this.#heardMs) : calledMs
+  }
+
+  #queuedUntilMs(call: Call): number {
+    return this.#startMs(call) + (call.timeoutMs ?? this.#connection.timeoutMs) * QUEUED_SHARE
   }
 
   async #retry(call: Call, budget: Budget, hedgeSlots: Slots): Promise<Fields | undefined> {

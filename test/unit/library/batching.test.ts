@@ -1,9 +1,19 @@
 import { getEventListeners } from 'node:events'
-import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { prepareOperations } from '../../../server/api/run.ts'
 import { checkMessage, publish as operation } from '../../../shared/operations/publish.ts'
 import { Dice } from '../../support/model/dice.ts'
-import { after, backendOf, echoes, hangs, messagesOf, refuses, resets, works } from './bed.ts'
+import {
+  after,
+  backendOf,
+  echoes,
+  hangs,
+  inTurn,
+  messagesOf,
+  refuses,
+  resets,
+  works,
+} from './bed.ts'
 
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
@@ -29,16 +39,58 @@ test.each([
   [32, [1, 1, 10, 10, 8]],
   [1, [1, 29]],
 ])(
-  'with concurrency %i, a publish each millisecond to a distant server makes requests of %j',
+  'with concurrency %i, a publish each millisecond to another channel of a distant server makes requests of %j',
   async (concurrency, sizes) => {
     const { publish, requests } = backendOf([(init) => sleep(100).then(() => works(init))], {
       concurrency,
     })
-    for (let at = 0; at < 30; at++) await after(1, publish('a', 'x'))
+    for (let at = 0; at < 30; at++) await after(1, publish(`a${at}`, 'x'))
     await vi.advanceTimersByTimeAsync(1000)
     expect(sizesOf(requests)).toEqual(sizes)
   },
 )
+
+describe.each([{}, { autoBatch: false }])('with %j', (options) => {
+  test.each([1, 2, 3])("unawaited publishes keep their channel's order (seed %i)", async (seed) => {
+    const dice = new Dice(seed)
+    const arrived = { a: [], b: [], c: [] }
+    async function serve(init) {
+      await sleep(dice.below(20))
+      if (dice.oneIn(20)) return refuses(init)
+      if (init.body.length > 300) return echoes(413)(init)
+      for (const { channel, payload } of messagesOf(init)) arrived[channel].push(Number(payload))
+      await sleep(dice.below(20))
+      return works(init)
+    }
+    const { publish } = backendOf([serve], options)
+    for (let percent = 0; percent <= 100; percent++) {
+      const limit = dice.oneIn(5) ? { timeoutMs: 60_000 } : {}
+      for (const job of Object.keys(arrived)) void publish(job, `${percent}`, limit)
+      await vi.advanceTimersByTimeAsync(dice.below(3))
+    }
+    await vi.advanceTimersByTimeAsync(60_000)
+    expect(Object.values(arrived)).toEqual(times(3, () => times(101, Number)))
+  })
+
+  test('a slow publish holds back only its channel, and each call keeps its own limit', async () => {
+    const { publish, requests } = backendOf(
+      [inTurn((init) => sleep(1500).then(() => works(init)))],
+      options,
+    )
+    await after(1, publish('a', 'slow'))
+    const abort = new AbortController()
+    const calls = [
+      publish('a', 'hurried', { timeoutMs: 100 }),
+      publish('a', 'aborted', { signal: abort.signal }),
+      publish('b', 'other'),
+    ].map((call) => call.catch((error) => error.code ?? error))
+    abort.abort('stop')
+    expect(await after(100, Promise.all(calls))).toEqual(['TIMEOUT', 'stop', 1])
+    const last = publish('a', 'last')
+    expect([await after(1300, last), await after(200, last)]).toEqual(['pending', 1])
+    expect(requests.flatMap(({ payloads }) => payloads)).toEqual(['slow', 'other', 'last'])
+  })
+})
 
 const SAMPLES = { string: 'a', integer: 1, boolean: true }
 const OPTIONS = Object.entries(operation.input.properties)
@@ -75,7 +127,7 @@ test('a timeout and a signal end only their own call, which is not sent again', 
     publish('a', 'early', { signal: early.signal }),
     publish('a', 'late', { signal: late.signal }),
     publish('a', 'kept', { signal: never.signal }),
-    publish('a', 'hurried', { timeoutMs: 2 }),
+    publish('b', 'hurried', { timeoutMs: 2 }),
   ].map((call) => call.catch((error) => error.code ?? error))
   early.abort('early')
   setTimeout(() => late.abort('late'), 50)
@@ -158,7 +210,7 @@ test.each(times(12, (seed) => seed + 1))(
       )
       return { at, kind, outcome }
     })
-    const outcomes = await after(600_000, Promise.all(calls))
+    const outcomes = await after(3_600_000, Promise.all(calls))
     const wrong = outcomes.filter(({ at, kind, outcome }) => {
       const code = { denied: 'NOPERM', blocked: 'BADRESPONSE', invalid: 'BADREQUEST' }[kind]
       if (kind === 'aborted' && outcome === kind) return false

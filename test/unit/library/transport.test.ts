@@ -144,7 +144,7 @@ test('publishStream outlasts an outage with unknown outcomes, but not a permanen
 const LARGE = 'x'.repeat(33_000)
 
 const burstOf = (call) =>
-  Promise.all(Array.from({ length: 500 }, () => call().catch(({ code }) => code)))
+  Promise.all(Array.from({ length: 500 }, (_, at) => call(at).catch(({ code }) => code)))
 
 test('a burst that outlasts the timeout succeeds over few connections', async () => {
   let [open, most] = [0, 0]
@@ -160,7 +160,7 @@ test('a burst that outlasts the timeout succeeds over few connections', async ()
     new Set(
       await after(
         20_000,
-        burstOf(() => publish('a', LARGE)),
+        burstOf((at) => publish(`a${at}`, LARGE)),
       ),
     ),
   ).toEqual(new Set([1]))
@@ -171,7 +171,7 @@ test('a burst to a silent server fails within the timeout, and only a sent publi
   const { publish, requests } = backendOf([hangs])
   const codes = await after(
     5000,
-    burstOf(() => publish('a', LARGE)),
+    burstOf((at) => publish(`a${at}`, LARGE)),
   )
   expect(new Set(codes)).toEqual(new Set(['UNKNOWN', 'TIMEOUT']))
   expect(codes.filter((code) => code === 'UNKNOWN')).toHaveLength(

@@ -27,7 +27,7 @@ function application(work, hook = () => undefined) {
     return done ? done.then(() => ({ value })) : { value }
   }
   const schema = { '~standard': { version: 1, validate } }
-  const check = validating(familiesOf(defineChannels({ room: { schema } })), hook, () => {})
+  const check = validating(familiesOf(defineChannels({ room: { schema } })), hook)
   return (sub, value) =>
     check({ channel: 'room', payload: `${value}`, user: `jwt:${sub}`, sub }).then(
       () => 'passed',
