@@ -9,6 +9,7 @@ import type { Timer } from '../base/clock.ts'
 import type { Scheduler } from '../base/scheduler.ts'
 import type { Startup } from '../base/startup.ts'
 import { CLOSES } from '../client/close.ts'
+import type { OutageNotices } from '../client/outage-notice.ts'
 import type { Followers } from '../history/followers.ts'
 import type { Admission } from '../transport/admission.ts'
 import { connectBackend, type ReceptionHost } from '../transport/reception.ts'
@@ -32,6 +33,7 @@ const TIMEOUT_MS = 30_000
 export interface InProcessHost extends ReceptionHost {
   readonly admission: Pick<Admission, 'closing'>
   readonly followers: Pick<Followers, 'expectBurst'>
+  readonly outageNotices: Pick<OutageNotices, 'publishFailed'>
   readonly scheduler: Scheduler
   readonly startup: Pick<Startup, 'pending'>
   readonly table: { readonly catalog: CommandCatalog }
@@ -73,6 +75,10 @@ export function invokeInProcess(host: InProcessHost): Invoke {
           .then(() => operation.run(link, input))
           .then(resolve, reject)
       })
+    } catch (error) {
+      if (name === 'publish' && error instanceof BackendError)
+        host.outageNotices.publishFailed(error)
+      throw error
     } finally {
       timer?.cancel()
       signal?.removeEventListener('abort', abort)

@@ -51,13 +51,16 @@ function configuredControl(host: FleetHost, drain: () => Drain): Control {
     line: host.controlLine,
     journal: tokens.revocations.journal,
     local: registry.listing,
-    describe: () =>
-      nodeFacts(
+    describe: () => ({
+      ...nodeFacts(
         { ...described, drain: drain(), issuers: authenticator.issuers },
         node.addresses,
         localStartMs - (sharedClock.skewMs ?? 0),
         digests,
       ),
+      isPublisher: node.isPublisher,
+      outageMs: node.outageMs,
+    }),
   })
 }
 

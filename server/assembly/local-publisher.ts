@@ -20,7 +20,7 @@ export type LocalPublish = (
 ) => number | Promise<number>
 
 export function localPublisher(host: Environment & Routing & Channels): LocalPublish {
-  const { broker, counters, followers, history, snapshot, startup } = host
+  const { broker, counters, followers, history, outageNotices, snapshot, startup } = host
   return function publish(space, channel, payload): ReturnType<LocalPublish> {
     if (
       snapshot.isFinal &&
@@ -37,8 +37,11 @@ export function localPublisher(host: Environment & Routing & Channels): LocalPub
       return room.then(() => publish(space, channel, payload))
     }
     const count = (answer: PublishAnswer): number => {
-      if (typeof answer === 'string')
-        throw new RespcastError('ERR_NOT_PUBLISHED', answer, causeOfReply(answer))
+      if (typeof answer === 'string') {
+        const cause = causeOfReply(answer)
+        outageNotices.publishFailed(cause)
+        throw new RespcastError('ERR_NOT_PUBLISHED', answer, cause)
+      }
       counters.messagesPublished++
       return answer
     }

@@ -1,11 +1,13 @@
 import type { PausedScope } from '../../shared/protocol/outage-pushes.ts'
+import type { ErrorCause } from '../../shared/protocol/error-cause.ts'
 import { formatPosition } from '../../shared/protocol/position.ts'
 import type { Clock, Timer } from '../base/clock.ts'
 import type { Scheduler } from '../base/scheduler.ts'
 import type { Broker, Interruption } from '../broker/broker.ts'
 import type { BrokerStatus } from '../broker/status.ts'
 import type { Control } from '../control/control.ts'
-import type { Outage } from '../history/outage.ts'
+import type { LocalNode } from '../control/local-node.ts'
+import { latestOutage } from '../history/outage.ts'
 import type { HistoryStore } from '../history/store.ts'
 import type { Registry } from '../pubsub/registry.ts'
 import type { Subscriber } from '../pubsub/subscriber.ts'
@@ -18,6 +20,8 @@ const CHECK_MS = 250
 const MIN_OUTAGE_MS = 1_000
 /** The parts of a gateway recover one by one. A pause waits this long for the end of its outage, so that pages reload once. */
 const RECOVERY_MS = 5_000
+/** Single losses cause an outage at most this often, so that a crash loop cannot keep every page reloading. */
+const LOSS_INTERVAL_MS = 60_000
 
 /** The reason for a pause: all subscriptions of a kind are affected, or some plain ones. */
 type Cause = PausedScope | Interruption
@@ -26,8 +30,12 @@ interface OutageParts {
   readonly broker: Pick<Broker, 'interruptions'>
   readonly brokerStatus: Pick<BrokerStatus, 'problems' | 'figures'>
   readonly clients: ClientTable
-  readonly control: Pick<Control, 'refusal'>
-  readonly history: Pick<HistoryStore, 'head' | 'isInterrupted' | 'isBlocked' | 'outage'>
+  readonly control: Pick<Control, 'refusal' | 'nodes' | 'lostPublisherMs'>
+  readonly history: Pick<
+    HistoryStore,
+    'head' | 'isInterrupted' | 'isBlocked' | 'outage' | 'shared' | 'hasStarted'
+  >
+  readonly node: Pick<LocalNode, 'outageMs'>
   readonly presence: { readonly store: { readonly problems: readonly string[] } }
   readonly registry: Registry
   readonly scheduler: Scheduler
@@ -50,17 +58,19 @@ export class OutageNotices {
   readonly #sentEndMs = new WeakMap<Client, number>()
   #announcedEndMs: number | undefined
   #failingSinceMs: number | undefined
+  /** When a publish of the embedding application last failed, by the shared clock. */
+  #failedMs = 0
   #hasServed = false
   #timer: Timer | undefined
 
   constructor(parts: OutageParts) {
     this.#parts = parts
     parts.registry.listen({
-      joined: ({ space, subscriber }) => {
+      joined: ({ subscriber }) => {
         if (!isPage(subscriber)) return
         this.#sendPaused(subscriber)
-        // Only a follower resumes without a gap.
-        if (space === 'follow') this.#sendOutage(subscriber, parts.history.outage)
+        // A page that gets a gap needs it too, to check its token.
+        this.sendOutage(subscriber)
       },
       left: () => {},
     })
@@ -75,19 +85,27 @@ export class OutageNotices {
     this.#timer?.cancel()
   }
 
+  /** Takes the error of an embedding application's publish. Nothing repeats that call, so even a short problem is an outage. */
+  publishFailed({ retry, causeCode }: ErrorCause): void {
+    if (retry || causeCode === 'UNKNOWN') this.#failedMs = this.#parts.sharedClock.wallMs()
+  }
+
   #check(): void {
     const { clients, history, scheduler, sharedClock } = this.#parts
     const nowMs = sharedClock.monotonicMs()
     this.#checkPublishing(nowMs)
+    if (!history.shared) this.#shareOutage()
+    this.#checkLosses()
     const hasOtherCauses = this.#checkCauses(nowMs)
     const hasOtherOutage = history.outage?.endMs !== this.#announcedEndMs
     this.#announcedEndMs = history.outage?.endMs
     if (hasOtherCauses) this.#assignScopes()
     else if (!hasOtherOutage) return
     scheduler.forEach(clients.all(), (client) => {
-      if (!isPage(client) || !(client.subscriptions.any || this.#sentScopes.has(client))) return
-      if (hasOtherOutage) this.#sendOutage(client, history.outage)
-      this.#sendPaused(client)
+      const isListening =
+        isPage(client) && (client.subscriptions.any || this.#sentScopes.has(client))
+      if (hasOtherOutage && (isListening || client.followsRechecks)) this.sendOutage(client)
+      if (isListening) this.#sendPaused(client)
     })
   }
 
@@ -103,6 +121,28 @@ export class OutageNotices {
     if (nowMs - (this.#failingSinceMs ?? nowMs) >= MIN_OUTAGE_MS)
       history.outage = { endMs: Math.floor(sharedClock.wallMs()), head: history.head }
     this.#failingSinceMs = undefined
+  }
+
+  /** Without history rules, gateways learn of each other's outages from the registry. */
+  #shareOutage(): void {
+    const { control, history, node } = this.#parts
+    const others = control.nodes.map(({ outageMs }) =>
+      outageMs ? { endMs: outageMs, head: history.head } : undefined,
+    )
+    history.outage = latestOutage([history.outage, ...others])
+    node.outageMs = history.outage?.endMs
+  }
+
+  /** Reports an outage for a change that an application may have stored and not published, unless a later outage covers it. */
+  #checkLosses(): void {
+    const { brokerStatus, control, history, sharedClock } = this.#parts
+    // Until then, it does not know the outages that its peers have reported.
+    if (brokerStatus.problems.length > 0 || history.hasStarted === false) return
+    const lostMs = Math.ceil(Math.max(this.#failedMs, control.lostPublisherMs ?? 0))
+    const nowMs = Math.floor(sharedClock.wallMs())
+    const lastMs = history.outage?.endMs ?? 0
+    if (lostMs > lastMs && nowMs >= Math.max(lostMs, lastMs + LOSS_INTERVAL_MS))
+      history.outage = { endMs: nowMs, head: history.head }
   }
 
   /** @returns True if a pause begins or ends. */
@@ -154,7 +194,9 @@ export class OutageNotices {
     client.output.push(encodePush(3, ['paused', ...scopes]))
   }
 
-  #sendOutage(client: Client, outage: Outage | undefined): void {
+  /** Reports the last outage once. Also a page whose channels are all denied needs it: the lost recheck may have granted one. */
+  sendOutage(client: Client): void {
+    const { outage } = this.#parts.history
     if (outage === undefined || outage.endMs === this.#sentEndMs.get(client)) return
     const { endMs, head } = outage
     this.#sentEndMs.set(client, endMs)

@@ -29,6 +29,7 @@ import type { Presence } from '../presence/presence.ts'
 import type { Registry } from '../pubsub/registry.ts'
 import type { ReplyWriter } from '../resp/reply-writer.ts'
 import type { AuditLog } from '../token/revoke/audit.ts'
+import type { OutageNotices } from '../client/outage-notice.ts'
 import type { ReloadSlots } from '../client/reload-slots.ts'
 import type { SharedKills } from '../client/shared-kills.ts'
 import type { SharedRevocations } from '../token/revoke/shared-revocations.ts'
@@ -100,6 +101,7 @@ export interface Services extends Pick<ReadinessHost, 'admission' | 'authenticat
   readonly clients: ClientTable
   readonly guard: OutputGuard
   readonly reloadSlots: ReloadSlots
+  readonly outageNotices: Pick<OutageNotices, 'sendOutage'>
   readonly replyRates: ReplyRates
   readonly subscriptionRates: SubscriptionRates
   readonly registry: Registry

@@ -239,6 +239,8 @@ export function encodeNode(record: NodeRecord): string {
     applied,
     isDraining,
     isJoining: record.isJoining,
+    isPublisher: record.isPublisher,
+    outageMs: record.outageMs,
     // 0.6.0 reads both announcements, and merges nothing beside a gateway that lacks them.
     mergesRevocations: true,
     mergesChannelRechecks: true,
@@ -277,6 +279,8 @@ export function decodeNode(id: string, number: number, text: string): NodeRecord
     applied: textOf(fields['applied']),
     isDraining: fields['isDraining'] === true,
     ...(fields['isJoining'] === true && { isJoining: true }),
+    ...(fields['isPublisher'] === true && { isPublisher: true }),
+    ...(isCount(fields['outageMs'], 0) && { outageMs: fields['outageMs'] }),
     digests: {
       issuers: textOf(digests['issuers']),
       acl: textOf(digests['acl']),

@@ -117,6 +117,8 @@ export interface Control {
   /** This gateway, and the others as they were at the last heartbeat. Alone: this one. */
   readonly self: NodeRecord
   readonly nodes: readonly KnownNode[]
+  /** When the lease of an embedded gateway last ended without a tombstone, by {@link upstreamMs}. Undefined on a standalone server. */
+  readonly lostPublisherMs?: number
   /** Asks all gateways and the upstream what is subscribed to. Undefined alone. */
   readonly questions: Pick<Questions, 'counts' | 'names' | 'patterns'> | undefined
   /** Read-only calls to and from the other gateways. Undefined on a standalone server. */

@@ -8,6 +8,9 @@ import { idOffset } from './membership/node.ts'
 export class LocalNode {
   /** Where its listeners are, once they are open. */
   addresses: Control['self']['addresses'] = { resp: '', http: '', admin: '' }
+  /** See `NodeRecord`. */
+  isPublisher: true | undefined
+  outageMs: number | undefined
   /** Its current number among the gateways; 0 standalone. */
   readonly number: () => number
   /** Where its id counters start. */

@@ -18,6 +18,7 @@ import { Crashes } from './membership/crashes.ts'
 import { Joining, marksPart } from './membership/joining.ts'
 import type { Journal } from './journal.ts'
 import { Lease } from './membership/lease.ts'
+import { LostPublishers } from './membership/lost-publishers.ts'
 import { MismatchWatch } from './membership/mismatches.ts'
 import { Ledger } from './ledger/ledger.ts'
 import type { ControlNames } from './names.ts'
@@ -112,6 +113,7 @@ export class SharedControl implements Control, ControlUser {
   readonly #skew: SkewWatch
   readonly #roster: Roster
   readonly #crashes: Crashes
+  readonly #lostPublishers: LostPublishers
   readonly #predecessors = new Predecessors()
   /** Asked at each publish and each read. */
   readonly #loss: { readonly isClosed: boolean }
@@ -153,6 +155,7 @@ export class SharedControl implements Control, ControlUser {
     }))
     this.#lease = new Lease(settings.seconds('upstream-lease') * 1_000)
     this.#crashes = new Crashes(settings.seconds('upstream-lease') * 1_000)
+    this.#lostPublishers = new LostPublishers(settings.seconds('upstream-lease') * 1_000)
     this.channels = [names.entries, names.acknowledgementsOf(id), names.questions]
     this.#roster = new Roster(clock, id)
     this.questions = new Questions({
@@ -286,6 +289,10 @@ export class SharedControl implements Control, ControlUser {
 
   get nodes(): readonly KnownNode[] {
     return this.#roster.all
+  }
+
+  get lostPublisherMs(): number {
+    return this.#lostPublishers.lostMs
   }
 
   get upstreamMs(): number {
@@ -661,6 +668,7 @@ export class SharedControl implements Control, ControlUser {
     this.#noteNodes(answer.nodes)
     this.#predecessors.note(answer)
     this.#crashes.note(answer)
+    this.#lostPublishers.note(answer)
     this.checkLease()
     const state = { isFenced: this.#isFenced, isCurrent: this.#follower.isCurrent }
     const isReplaced = (id: string): boolean => this.#predecessors.isReplaced(id, self)

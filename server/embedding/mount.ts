@@ -5,6 +5,7 @@ import type { Config } from '../config/store.ts'
 import { logValueWarnings } from '../config/warnings/value-warnings.ts'
 import type { Timer } from '../base/clock.ts'
 import { RespcastError } from '../base/errors.ts'
+import type { Core } from '../core.ts'
 import { Gateway } from '../gateway.ts'
 import { publicAddressOf, rejectPublicListener } from './host/listener.ts'
 import { afterCloseHooks } from './host/close-hooks.ts'
@@ -92,6 +93,7 @@ async function start(
   }
   // The RESP port opens before the application can call `onPublish`.
   const endRegistration = gateway.core.hooks.beginRegistration()
+  announcePublisher(app, gateway.core)
   const started = gateway.start()
   if (savesHistory(config))
     saveWith(app, gateway, started, { slowClose, signals: options.signals ?? true })
@@ -116,6 +118,17 @@ async function start(
     ? undefined
     : warnIfUnreachable(app, core, options.log ?? visibleLogOf(app, emitWarningNow))
   return { endRegistration, gateway, noteListening }
+}
+
+/** Makes the other gateways report an outage if this process dies. A script never listens, and may well exit without closing. */
+function announcePublisher({ server }: FastifyInstance, { node, control }: Core): void {
+  const announce = (): void => {
+    node.isPublisher = true
+    // The first request may come before the next heartbeat.
+    void control.sync()
+  }
+  if (server.listening) announce()
+  else server.once('listening', announce)
 }
 
 /** Closes the pages with the application's listener, and the rest after its requests and close hooks, which may still publish. */

@@ -26,6 +26,7 @@ export interface HttpHost extends ReceptionHost, EventStreamHost {
   readonly hooks: Pick<PublishHooks, 'add' | 'keys'>
   readonly authenticator: MethodsHost['authenticator']
   readonly followers: MethodsHost['followers']
+  readonly outageNotices: MethodsHost['outageNotices']
   readonly presence: Pick<Presence, 'hasRule'>
   readonly tokens: { readonly revocations: Pick<RevocationTable, 'watch'> }
   readonly flusher: ReceptionHost['flusher'] & Pick<Flusher, 'whenRoom'>

@@ -98,6 +98,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
       clock: environment.clock,
       link: () => this.#connection.online,
       handles: () => this.#handles,
+      ended: (agoMs) => this.#connection.access.outage(agoMs),
     })
     this.#connection = new Connection(url, settings, environment, this.#events, {
       state: (state, before) => this.#enter(state, before),

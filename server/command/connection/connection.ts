@@ -235,8 +235,9 @@ function pushReloadSlot({ client, inTransaction, reply, server }: CommandContext
 }
 
 function followRechecks({ client, inTransaction, server }: CommandContext): void {
-  if (client.isWebSocket && client.protocol === 3 && !inTransaction)
-    server.tokens.followRechecks(client)
+  if (!client.isWebSocket || client.protocol !== 3 || inTransaction) return
+  server.tokens.followRechecks(client)
+  server.outageNotices.sendOutage(client)
 }
 
 function ping(context: CommandContext, request: Request): void {

@@ -2,7 +2,7 @@ import type { Heartbeat } from '../store.ts'
 import type { NodeRecord } from './node.ts'
 
 /** A longer time between two heartbeats is an outage, in which the other gateways may have been unable to renew their leases. */
-const OUTAGE_MS = 2_500
+export const OUTAGE_MS = 2_500
 
 interface Renewal {
   readonly record: NodeRecord

@@ -35,6 +35,10 @@ export interface NodeRecord {
   readonly isDraining: boolean
   /** It has not read the shared state yet, and serves only after a heartbeat without this flag. */
   readonly isJoining?: true | undefined
+  /** It runs inside an application that serves requests, and so publishes. */
+  readonly isPublisher?: true | undefined
+  /** The end of the last outage that it knows of. A gateway with history rules shares that with its history instead. */
+  readonly outageMs?: number | undefined
   /** SHA-256, 16 digits, of its issuers and of its settings about the ACL, with a suffix for publish hooks: gateways of one namespace have the same. */
   readonly digests: {
     readonly issuers: string

@@ -8,13 +8,15 @@ async function start() {
   const state = { interruptions: [], problems: [], figures: {} }
   const history = { head: { epoch: 7, number: 9 } }
   const { clients, registry, scheduler, clock } = server
-  new OutageNotices({
-    ...{ clients, control, history, registry, scheduler },
+  const node = {}
+  const notices = new OutageNotices({
+    ...{ clients, control, history, node, registry, scheduler },
     broker: state,
     brokerStatus: state,
     presence: { store: { problems: [] } },
     sharedClock: clock,
-  }).start()
+  })
+  notices.start()
   async function subscriber(
     options = { transport: 'websocket', token: tokenFor({ channels: ['a'] }) },
   ) {
@@ -30,7 +32,7 @@ async function start() {
     clock.advance(ms)
     return wordsOf(page.read())
   }
-  return { state, control, history, subscriber, page, pass }
+  return { notices, clock, node, state, control, history, subscriber, page, pass }
 }
 
 const wordsOf = (wire) => wire.match(/^\w.*/gm)?.join(' ') ?? ''
@@ -68,4 +70,40 @@ test('a pause waits for the end of its outage, but not forever', async () => {
   pass(500)
   history.isInterrupted = false
   expect([pass(5000), pass(250)]).toEqual(['', 'paused'])
+})
+
+const LOSSES = {
+  'a lost instance': ({ control, clock }) => (control.lostPublisherMs = clock.wallMs()),
+  'a failed publish': ({ notices }) => notices.publishFailed({ retry: true }),
+  'a publish whose outcome is unknown': ({ notices }) =>
+    notices.publishFailed({ causeCode: 'UNKNOWN' }),
+}
+
+test.each(Object.keys(LOSSES))(
+  '%s is an outage, and further ones share one a minute later',
+  async (name) => {
+    const scene = await start()
+    const { pass } = scene
+    LOSSES[name](scene)
+    expect(pass(1000)).toBe('outage 7-9')
+    for (let count = 0; count < 5; count++) {
+      LOSSES[name](scene)
+      expect(pass(10_000)).toBe('')
+    }
+    expect([pass(10_000), pass(600_000)]).toEqual(['outage 7-9', ''])
+    expect((await scene.subscriber()).first).toBe('subscribe a outage 7-9')
+  },
+)
+
+test('a publish that is rejected for good is no outage', async () => {
+  const { notices, pass } = await start()
+  notices.publishFailed({ retry: false, causeCode: 'NOPERM' })
+  expect(pass(120_000)).toBe('')
+})
+
+test("a peer's outage reaches the pages, and covers a loss before it", async () => {
+  const { control, clock, node, pass } = await start()
+  const outageMs = clock.wallMs()
+  Object.assign(control, { nodes: [{ outageMs }], lostPublisherMs: outageMs - 500 })
+  expect([pass(250), pass(120_000), node.outageMs]).toEqual(['outage 7-9', '', outageMs])
 })

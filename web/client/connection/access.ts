@@ -132,15 +132,19 @@ export class Access {
     if (waitMs > 0) this.#notBeforeMs = this.#nowMs + waitMs
   }
 
-  outage(): void {
-    this.#outageAt = this.tokens.mark()
+  /** The service was down until so long ago. A token from before that may have missed a recheck. */
+  outage(agoMs = 0): void {
+    this.#outageAt = Math.max(this.#outageAt, this.tokens.mark() - agoMs * 1000)
+    if (this.#parts.isOnline()) this.connected()
   }
 
-  /** Schedules a refresh if the token of a new connection is from before an outage. */
+  /** Schedules a refresh if the connection's token is from before an outage. */
   connected(): void {
     const { issued, settles } = this.tokens.answer
-    if ((this.#parts.settings.mode === 'authorize' || settles) && issued <= this.#outageAt)
-      this.#planRefresh('expiring', this.#within(AFTER_OUTAGE_MS))
+    if ((this.#parts.settings.mode === 'authorize' || settles) && issued <= this.#outageAt) {
+      if (!this.#refresh) this.#planRefresh('expiring', this.#within(AFTER_OUTAGE_MS))
+      if (this.#refresh) this.#refresh.since = Math.max(this.#refresh.since, this.#outageAt)
+    }
     this.advance()
   }
 

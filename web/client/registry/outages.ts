@@ -21,6 +21,8 @@ interface OutagesParts {
   readonly clock: ClientClock
   link(): Link | undefined
   handles(): Handle[]
+  /** The server has reported another outage. */
+  ended(agoMs: number): void
 }
 
 /** Tracks the server's outages, and runs the page's reloads together, at the time that the server assigns. */
@@ -54,6 +56,7 @@ export class Outages {
     } else if (kind === 'outage' && items[2] !== this.last?.id) {
       const [, head = null, id, agoMs] = items
       this.last = { id, endMs: this.nowMs - Number(agoMs), head: parsePosition(textOf(head)) }
+      this.#parts.ended(Number(agoMs))
     } else return
     for (const handle of this.#parts.handles()) if (handle.isConfirmed) handle.enter('live')
   }
