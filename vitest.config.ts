@@ -57,6 +57,8 @@ const ISOLATED = [
   'test/unit/{library,web/ai}/stream/*.test.ts',
   // It counts the long polls of the process.
   'test/unit/library/answers/changes.test.ts',
+  // It replaces the timers of the process.
+  'test/unit/live-model.test.ts',
 ]
 
 /** The same, and too costly for `npm test`. */

@@ -109,6 +109,12 @@ export const PROGRAMS = {
       summary: 'rechecks among many sessions and records, and sign-outs beside a stalled gateway',
       file: 'test/bench/rechecks/run.ts',
     },
+    {
+      name: 'reloads',
+      summary: 'the reloads of open pages when one of two instances restarts or is killed',
+      file: 'test/bench/reloads.ts',
+      steps: ['server', 'client'],
+    },
   ],
   measure: [
     {
@@ -214,6 +220,12 @@ export const PROGRAMS = {
       name: 'client',
       summary: 'the client library against a model of its contract',
       file: 'test/property/client-model/run.ts',
+      steps: [],
+    },
+    {
+      name: 'live',
+      summary: 'an application on two instances, whose live pages must equal its database',
+      file: 'test/property/live-model/run.ts',
       steps: [],
     },
     {

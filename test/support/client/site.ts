@@ -75,6 +75,7 @@ export class Site {
   core
   #records = []
   #directives
+  #coreParts
   #ends = new Set()
 
   /** @param skewsMs The clock of each host of the application, against the server's. */
@@ -86,9 +87,11 @@ export class Site {
     route = {},
     roomsHaveHistory = false,
     plant = (issuer) => issuer,
+    coreParts = () => ({}),
   } = {}) {
     this.dice = dice
     this.#directives = directives
+    this.#coreParts = coreParts
     const check =
       (family) =>
       (user, { id }) =>
@@ -144,6 +147,7 @@ export class Site {
       random: this.dice.unit,
       atEndOfTurn: (callback) => setTimeout(callback, 0),
       shutdown() {},
+      ...this.#coreParts(),
     })
     for (const record of this.#records) this.core.tokens.revocations.adopt(record)
   }

@@ -1,0 +1,57 @@
+import type { Edit } from '../../support/mutated.ts'
+
+const LOADS = 'web/client/subscription/loads.ts'
+const NOTICES = 'server/client/outage-notice.ts'
+
+/** Faults to plant, each with the model's finding. */
+export const MUTANTS: readonly (Edit & { readonly breaks: RegExp })[] = [
+  {
+    name: 'a failed load counts as done',
+    breaks: /live and wrong/,
+    file: LOADS,
+    search: 'failure = parts.report(error)',
+    replace: 'parts.report(error)',
+  },
+  {
+    name: 'messages do not wait for onStale',
+    breaks: /onStale is live and wrong/,
+    file: LOADS,
+    search: 'parts.hold?.(attempt)',
+    replace: '',
+  },
+  {
+    name: 'a message during a call of onChange causes no further one',
+    breaks: /onChange is live and wrong/,
+    file: LOADS,
+    search: '(this.failure && !this.#running)',
+    replace: 'this.failure || this.#running',
+  },
+  {
+    name: 'onGap is not repeated if it brings no snapshot',
+    breaks: /snapshot is live and wrong/,
+    file: 'web/bindings/store/gap-reloads.ts',
+    search: 'this.#closed = deferred()\n    await',
+    replace: 'return\n    await',
+  },
+  {
+    name: 'no peer reports a crashed instance',
+    breaks: /live and wrong/,
+    file: NOTICES,
+    search: 'control.lostPublisherMs ?? 0',
+    replace: '0',
+  },
+  {
+    name: 'a publish that fails in a short outage is not reported',
+    breaks: /live and wrong/,
+    file: NOTICES,
+    search: 'Math.max(this.#failedMs,',
+    replace: 'Math.max(0,',
+  },
+  {
+    name: 'a page keeps its token after an outage',
+    breaks: /for a removed member/,
+    file: 'web/client/registry/outages.ts',
+    search: 'this.#parts.ended(Number(agoMs))',
+    replace: '',
+  },
+]
