@@ -115,12 +115,16 @@ describeInChromium('<respcast-channel> with htmx', (browser) => {
       await site.assertRows()
     })
 
-    test.each([403, 404, 500])('logs a reload that gets %i, and stays live', async (status) => {
+    test.each([403, 404, 500])('is pending after a reload that gets %i', async (status) => {
       const site = await start()
       await site.assertRows()
       site.answer = () => ({ status, body: '<li>Error</li>' })
       await site.publish('')
       await expect.poll(() => site.printed.join('\n')).toContain(`/rows answered ${status}`)
+      await site.assertRows()
+      await site.assertStatus('pending')
+      site.answer = (html) => html
+      await site.add('later')
       await site.assertRows()
       await site.assertStatus('live')
     })

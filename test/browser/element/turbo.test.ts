@@ -64,10 +64,11 @@ describeInChromium('<respcast-channel> with Turbo', (browser) => {
   ])('repeats a reload that gets %j', async (failure, cause) => {
     const site = await start({ answer: () => failure })
     await expect.poll(() => site.printed.join('\n')).toContain(cause)
-    await site.assertStatus('live')
+    await site.assertStatus('pending')
     site.rows.push('unpublished')
     site.answer = (each) => each
     await site.assertRows()
+    await site.assertStatus('live')
   })
 
   test("reloads with Turbo's Accept header, and with one that tells it from a visit", async () => {

@@ -103,9 +103,11 @@ export class ChannelElement extends HTMLElement {
       },
     })
     this.#store = store
+    let hasFailedReload = false
     const show = (): void => {
       const { status, error } = store.snapshot()
-      this.#show({ status: error !== undefined || status === 'ended' ? 'denied' : status, error })
+      if (error !== undefined || status === 'ended') this.#show({ status: 'denied', error })
+      else this.#show({ status: hasFailedReload && status === 'live' ? 'pending' : status })
       // An element that was not live at once may have missed a message.
       isContinued &&= status === 'live'
     }
@@ -119,6 +121,10 @@ export class ChannelElement extends HTMLElement {
       outdated: () => (freshness.reloadedAt = undefined),
       // It is stale anyway when it returns from a denial.
       again: () => this.#shown.status === 'denied' || this.#dispatch('stale'),
+      ended: (hasFailed) => {
+        hasFailedReload = hasFailed
+        show()
+      },
       signal,
     })
   }

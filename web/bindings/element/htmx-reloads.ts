@@ -10,6 +10,8 @@ interface ReloadParts {
   readonly outdated: () => void
   /** Asks for another reload. */
   readonly again: () => void
+  /** A reload has ended. @param hasFailed Some content is that from before a failed reload. */
+  readonly ended: (hasFailed: boolean) => void
   readonly signal: AbortSignal
 }
 
@@ -28,8 +30,12 @@ const regularRedirects = new Set<string>()
  * @returns A function that reports whether a reload is in flight.
  */
 export function watchHtmxReloads(parts: ReloadParts): () => boolean {
-  const { element, isOwn, outdated, again, signal } = parts
+  const { element, isOwn, outdated, again, ended, signal } = parts
   const reloads = new Set<unknown>()
+  /** The reloads in flight whose responses are not shown. */
+  const dropped = new Set<unknown>()
+  /** The elements whose last reload has failed. */
+  const failed = new Set<Element | undefined>()
   /** The writes in flight, each with whether a reload has overlapped it. */
   const writes = new Map<unknown, boolean>()
   let repeats = 0
@@ -83,6 +89,7 @@ export function watchHtmxReloads(parts: ReloadParts): () => boolean {
         htmxAttribute(element, 'trigger').includes('respcast:stale')
       if (isDropped) {
         event.preventDefault()
+        dropped.add(id)
         outdated()
       }
       void checkSession().then((isOnline) => {
@@ -104,6 +111,10 @@ export function watchHtmxReloads(parts: ReloadParts): () => boolean {
         again()
       }
       if (!reloads.delete(id)) return
+      if (dropped.delete(id) || status === 0 || status >= 400) failed.add(source)
+      else failed.delete(source)
+      for (const each of failed) if (!each?.isConnected) failed.delete(each)
+      ended(failed.size > 0)
       if (status >= 400 && source === element)
         console.error(`Respcast: the reload ${url} answered ${status}, so its content is outdated.`)
       const isRejected = [401, 403].includes(status)
