@@ -582,7 +582,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
       this.#connection.access.holdBack(Number(first))
       this.#connection.access.refresh('revoked')
     } else if (name === 'removed') {
-      this.#connection.tokens.removed()
+      this.#connection.tokens.hasRemoval = true
     } else if (name === 'revoked') {
       const key = first instanceof Uint8Array ? byteString(first) : ''
       for (const registry of this.#registries) registry.revoked(key, textOf(second))

@@ -1,5 +1,5 @@
 import { build, defineConfig } from 'vite'
-import type { Plugin, UserConfig } from 'vite'
+import type { BuildOptions, InlineConfig, LibraryOptions, Plugin, UserConfig } from 'vite'
 import { checks } from '../../scripts/build/checks.mjs'
 import { reportSizes } from '../../scripts/build/package/report-sizes.ts'
 
@@ -56,97 +56,63 @@ function bareWorkerAddress(): Plugin {
   }
 }
 
-/**
- * Builds the parts that `share: 'tabs'`, `transports` and `debug` load on demand. The worker is whole: it shares no file with the page.
- *
- * `tabs.js` is not minified: bundlers look for `new SharedWorker(new URL("...", import.meta.url), { type: "module" })` with quotes,
- * and a minifier makes other strings of them.
- */
-function alsoBuildParts(): Plugin {
-  return {
-    name: 'also-build-parts',
-    async closeBundle() {
-      for (const [folder, name, minify] of [
-        ['tabs', 'tabs', false],
-        ['tabs', 'tabs-worker', true],
-        ['fallback', 'fallback', true],
-        ['debug', 'debug', true],
-      ] as const) {
-        await build({
-          ...shared,
-          configFile: false,
-          plugins: [bareWorkerAddress(), reportSizes()],
-          build: {
-            ...output,
-            minify,
-            lib: { entry: `${folder}/${name}.ts`, formats: ['es'], fileName: () => `${name}.js` },
-            rolldownOptions: { checks, output: { minify } },
-          },
-        })
-      }
-    },
-  }
-}
-
 // The minifier inlines constants only while they are `const`.
 const minified = { minify: true, comments: false, topLevelVar: false }
 
-/** Builds `client.global.js`, for a plain script (`Respcast.connect`). */
-function alsoBuildGlobal(): Plugin {
+/** A file that is built by itself. */
+function fileOf(
+  entry: string,
+  name: string,
+  plugins: Plugin[],
+  options: BuildOptions,
+): InlineConfig {
+  const lib: LibraryOptions = { entry, formats: ['es'], fileName: () => name, ...options.lib }
+  const rolldownOptions = { checks, ...options.rolldownOptions }
   return {
-    name: 'also-build-global',
-    async closeBundle() {
-      await build({
-        ...shared,
-        configFile: false,
-        plugins: [reportSizes(), separateParts()],
-        build: {
-          ...output,
-          lib: {
-            entry: 'index.ts',
-            name: 'Respcast',
-            formats: ['iife'],
-            fileName: () => 'client.global.js',
-          },
-          rolldownOptions: { checks, output: minified },
-        },
-      })
-    },
+    ...shared,
+    configFile: false,
+    plugins: [...plugins, reportSizes()],
+    build: { ...output, ...options, lib, rolldownOptions },
   }
 }
 
-/**
- * Builds `element.js` as one file with the client in it, because asset pipelines rename files. It has no source map, because
- * Django's `collectstatic` fails if a named one is missing.
- */
-function alsoBuildElement(): Plugin {
+/** A part that `share: 'tabs'`, `transports` or `debug` loads on demand. The worker is whole: it shares no file with the page. */
+function partOf(folder: string, name: string, minify = true): InlineConfig {
+  const options = { minify, rolldownOptions: { output: { minify } } }
+  return fileOf(`${folder}/${name}.ts`, `${name}.js`, [bareWorkerAddress()], options)
+}
+
+const OTHER_FILES = [
+  // For a plain script (`Respcast.connect`).
+  fileOf('index.ts', 'client.global.js', [separateParts()], {
+    lib: { name: 'Respcast', formats: ['iife'] },
+    rolldownOptions: { output: minified },
+  }),
+  // One file with the client in it, because asset pipelines rename files. Django's `collectstatic` fails if a named source map is missing.
+  fileOf('../bindings/element/index.ts', 'element.js', [withoutParts()], {
+    sourcemap: false,
+    rolldownOptions: {
+      // The manifest's `sideEffects` describes dist/, and would declare all sources free of them.
+      treeshake: { moduleSideEffects: (id) => id.endsWith('/element/index.ts') },
+      output: { ...minified, codeSplitting: false },
+    },
+  }),
+  // Bundlers look for `new SharedWorker(new URL("...", import.meta.url), { type: "module" })` with quotes, which a minifier changes.
+  partOf('tabs', 'tabs', false),
+  partOf('tabs', 'tabs-worker'),
+  partOf('fallback', 'fallback'),
+  partOf('debug', 'debug'),
+]
+
+function alsoBuildOthers(): Plugin {
   return {
-    name: 'also-build-element',
-    // It has no exports, but TypeScript rejects `import()` of a module without declarations.
+    name: 'also-build-others',
+    // The element has no exports, but TypeScript rejects `import()` of a module without declarations.
     generateBundle() {
       this.emitFile({ type: 'asset', fileName: 'client/element.d.ts', source: 'export {}\n' })
     },
     async closeBundle() {
-      await build({
-        ...shared,
-        configFile: false,
-        plugins: [reportSizes(), withoutParts()],
-        build: {
-          ...output,
-          sourcemap: false,
-          lib: {
-            entry: '../bindings/element/index.ts',
-            formats: ['es'],
-            fileName: () => 'element.js',
-          },
-          rolldownOptions: {
-            checks,
-            // The manifest's `sideEffects` describes dist/, and would declare all sources free of them.
-            treeshake: { moduleSideEffects: (id) => id.endsWith('/element/index.ts') },
-            output: { ...minified, codeSplitting: false },
-          },
-        },
-      })
+      for (const config of OTHER_FILES) await build(config)
     },
   }
 }
@@ -157,13 +123,7 @@ function alsoBuildElement(): Plugin {
  */
 export default defineConfig({
   ...shared,
-  plugins: [
-    reportSizes(),
-    separateParts(),
-    alsoBuildGlobal(),
-    alsoBuildElement(),
-    alsoBuildParts(),
-  ],
+  plugins: [reportSizes(), separateParts(), alsoBuildOthers()],
   build: {
     ...output,
     outDir: '../../dist',

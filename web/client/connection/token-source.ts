@@ -54,6 +54,8 @@ export class TokenSource {
   readonly pacing: TokenPacing
   /** The server has said that a recheck took a channel from the connection's token. */
   isOutdated = false
+  /** The same for `removeMember`. */
+  hasRemoval = false
   /** No notice has followed the last login, so {@link isOutdated} is about the token before. */
   isUnannounced = false
   /** `Access` runs a {@link replace}, with its login. */
@@ -68,8 +70,6 @@ export class TokenSource {
     answer: this.#answer,
   }
   #pending: Promise<string> | undefined
-  /** The server has said that `removeMember` took a channel from the connection's token. */
-  #hasRemoval = false
   #lastMark = 0
   #adopted: TokenAnswer | undefined
   #abort: ((error: Error) => void) | undefined
@@ -192,14 +192,9 @@ export class TokenSource {
 
   /** Takes the server's notice for a login. */
   accepted(expiresAtMs: number): void {
-    this.isOutdated = this.isUnannounced = this.#hasRemoval = false
+    this.isOutdated = this.isUnannounced = this.hasRemoval = false
     this.#switchAt = undefined
     this.#held.expiresAtMs = expiresAtMs
-  }
-
-  /** Takes the notice `removed`. */
-  removed(): void {
-    this.#hasRemoval = true
   }
 
   /** Replaces the token by one that the application provides. */
@@ -268,7 +263,7 @@ export class TokenSource {
         if (isExtension && base.token === undefined) return this.#fresh(this.#reason, true)
         if (reason !== 'requested') this.#checkUser(fetched, given)
         // The route has copied a channel whose check failed, and with it the issue time that another channel's cutoff covers.
-        const isCovered = isExtension && (this.isOutdated || this.#hasRemoval)
+        const isCovered = isExtension && (this.isOutdated || this.hasRemoval)
         if (isCovered && scope === true && this.#parts.regains(given))
           return this.#fresh(reason, true, given)
         const keeps = !extension && this.#parts.followsChannels && this.keepMs > 0

@@ -64,6 +64,8 @@ export class Handle extends Target {
   lacksLogin = false
   /** The events that `addEventListener` was called for. */
   protected readonly listened = new Set<string>()
+  /** The application's data is behind, although messages may arrive. */
+  protected isBehind = false
   /** The error that ended it. */
   protected error: RespcastError | undefined
   readonly #parts: HandleParts
@@ -118,11 +120,6 @@ export class Handle extends Target {
     return this.isConfirmed && !this.#parts.isInterrupted()
   }
 
-  /** The application's data is behind, although messages may arrive. */
-  protected isBehind(): boolean {
-    return false
-  }
-
   unsubscribe(): Promise<void> {
     return this.#parts.leave(new ClosedError('ERR_CLOSED', 'The subscription was closed'))
   }
@@ -169,7 +166,7 @@ export class Handle extends Target {
       this.wasReady = true
       this.#ready.resolve()
     }
-    const shown = this.#isConfirmed && (!this.isReceiving || this.isBehind()) ? 'pending' : status
+    const shown = this.#isConfirmed && (!this.isReceiving || this.isBehind) ? 'pending' : status
     if (this.#status === shown) return
     this.#status = shown
     this.emit('status', shown)

@@ -7,7 +7,6 @@ import type { Access } from '../connection/access.ts'
 import { TOO_MANY, type Demand, type Demands } from '../connection/demand.ts'
 import type { Link } from '../connection/link.ts'
 import { deferred } from '../deferred.ts'
-import { elapsedMs } from '../elapsed.ts'
 import type { Emitter } from '../emitter.ts'
 import type { ClientTimer, Environment } from '../environment.ts'
 import { ConnectionError, DeniedError, isTemporary, ReplyError, RespcastError } from '../errors.ts'
@@ -416,7 +415,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> im
   }
 
   protected get nowMs(): number {
-    return elapsedMs(this.parts.environment.clock)
+    return this.parts.outages.nowMs
   }
 
   protected all(): Name[] {

@@ -194,7 +194,7 @@ export class Subscriber extends Handle implements Untyped {
 
   /** Messages have arrived that the application has not taken. */
   get hasBacklog(): boolean {
-    return this.#buffer.first !== undefined || this.#sequence.length > 0
+    return this.#buffer.length + this.#sequence.length > 0
   }
 
   /** It has `onStale` or `onChange`, and so resumes where it can: a gap would cost a load. */
@@ -318,13 +318,10 @@ export class Subscriber extends Handle implements Untyped {
     cursor.position = isClosed ? this.#taken : (this.#sequence.position ?? cursor.position)
     this.#sequence.clear()
     for (const loads of this.#loads) loads.stop()
+    this.isBehind = false
     this.#caughtUp.reject(error)
     this.#buffer.end(isClosed ? undefined : error)
     super.end(error)
-  }
-
-  protected override isBehind(): boolean {
-    return this.#loads.some(({ failure }) => failure)
   }
 
   #loadsOf(load: (() => unknown) | undefined, traits: Partial<LoadsParts>): Loads | undefined {
@@ -337,6 +334,7 @@ export class Subscriber extends Handle implements Untyped {
         isConfirmed: () => this.isConfirmed,
         again: () => this.invalidate(),
         changed: () => {
+          this.isBehind = this.#loads.some(({ failure }) => failure)
           if (this.isConfirmed) this.enter('live')
           if (loads?.failure) this.emit('paused', loads.failure)
         },
