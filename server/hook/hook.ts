@@ -123,7 +123,7 @@ export class Hook {
   }
 
   async #call({ user, key, id, message, payer }: HookRequest): Promise<Verdict> {
-    const { clock, families, limits, peerLog } = this.#parts
+    const { clock, families, limits } = this.#parts
     const { timeoutMs } = limits
     const abort = new AbortController()
     const startMs = clock.monotonicMs()

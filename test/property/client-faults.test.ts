@@ -1,9 +1,8 @@
 /** Ten hours in the life of a client, with everything going wrong that can. */
 import { getEventListeners } from 'node:events'
 import { describe, expect, test } from 'vitest'
-import { RespcastClient } from '../../web/client/client.ts'
 import type { OpenSocket } from '../../web/client/environment.ts'
-import { settingsOf } from '../../web/client/options.ts'
+import { connect, type RespcastClient } from '../../web/client/index.ts'
 import type { Subscription } from '../../web/client/types.ts'
 import { scaled } from '../support/model/scale.ts'
 import { settle } from '../unit/web/client/support/fake-server.ts'
@@ -73,14 +72,13 @@ class Life {
     this.server = new LivingServer(this.random)
     const shared: OpenSocket | undefined =
       tabs > 1 ? openerOf(this.server.environment().clock, this.server.openSocket) : undefined
-    const settings = settingsOf({
+    const settings = {
       token: this.server.provider,
       signal: this.controller.signal,
       ...(shared ? { share: 'tabs' as const } : {}),
-    })
-    this.clients = Array.from(
-      { length: tabs },
-      () => new RespcastClient('ws://fake/ws', settings, this.server.environment(shared)),
+    }
+    this.clients = Array.from({ length: tabs }, () =>
+      connect('ws://fake/ws', settings, this.server.environment(shared)),
     )
     for (const client of this.clients) {
       client.on('gap', () => this.counts.gap++)

@@ -60,6 +60,8 @@ import type {
 } from './types.ts'
 import { verdictOf } from './verdict.ts'
 
+type Uses = { readonly Rooms: typeof Rooms; readonly Sender: typeof Sender }
+
 /**
  * A client of a Respcast server: one WebSocket, kept alive, and the subscriptions on it.
  *
@@ -89,8 +91,8 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
   #isUnused = true
   #identity: Identity | undefined
 
-  /** Use `connect`. */
-  constructor(url: string, settings: Settings, environment: Environment) {
+  /** Use `connect`. @param uses The console's client has neither, which keeps them out of its bundle. */
+  constructor(url: string, settings: Settings, environment: Environment, uses?: Uses) {
     bindMembers(this)
     this.#environment = environment
     this.#settings = settings
@@ -136,8 +138,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
       checks: 0,
     }
     this.#subscriptions = new Subscriptions(parts, settings, (key) => this.#rooms?.subscribed(key))
-    this.#rooms =
-      settings.Rooms && new settings.Rooms(parts, (key) => this.#subscriptions.isJoining(key))
+    this.#rooms = uses && new uses.Rooms(parts, (key) => this.#subscriptions.isJoining(key))
     this.#registries = this.#rooms ? [this.#subscriptions, this.#rooms] : [this.#subscriptions]
     const codecOf: DecoderHost['codecOf'] = (channel) =>
       access.policy?.tokens.newest.isDeclared('bytes', channel) ? 'bytes' : settings.codec
@@ -147,8 +148,8 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
       validated: settings.mode === 'token' ? undefined : secondRunWarning(),
     }
     this.#sender =
-      settings.Sender &&
-      new settings.Sender(environment, settings, {
+      uses &&
+      new uses.Sender(environment, settings, {
         events: this.#events,
         codecOf,
         access,

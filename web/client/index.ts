@@ -9,6 +9,8 @@ import { loadFallback } from './fallback/load-fallback.ts'
 import { loadTabs } from './tabs/load-tabs.ts'
 import { settingsOf } from './options.ts'
 import type { ConnectOptions } from './options.ts'
+import { Rooms } from './presence/rooms.ts'
+import { Sender } from './publishing/sender.ts'
 
 /**
  * Connects to a Respcast server, and reconnects until `close()`.
@@ -75,7 +77,7 @@ export function connect(
   const address = settings.mode === 'token' ? url : socketUrl(url, true)
   // A lazy client may be created on a server, which has neither a WebSocket nor a page for a relative address.
   if (!settings.lazy) environment.checkAddress?.(address)
-  return new RespcastClient(address, settings, environment)
+  return new RespcastClient(address, settings, environment, { Rooms, Sender })
 }
 
 export type { AsJson } from '../../shared/base/json.ts'

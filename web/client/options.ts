@@ -7,8 +7,6 @@ import type { Mode } from './mode.ts'
 import { checkNumbers, numberError } from './number-options.ts'
 import { OWNER } from './owner.ts'
 import type { Owner, OwnerOptions } from './owner.ts'
-import { Rooms } from './presence/rooms.ts'
-import { Sender } from './publishing/sender.ts'
 import type { Cause } from './types.ts'
 
 /** Waits before a reconnect. Milliseconds. */
@@ -167,10 +165,6 @@ export type Settings = Omit<
   readonly owner?: Owner | undefined
   /** @internal Set if a denial may cause a token request. The client does not import it, which keeps it out of the console's bundle. */
   readonly Policy?: typeof FollowChannels | undefined
-  /** @internal Only the console's client lacks it, and has no `presence` in its type. */
-  readonly Rooms?: typeof Rooms
-  /** @internal Only the console's client lacks it, and has no `publish` in its type. */
-  readonly Sender?: typeof Sender
 } & Readonly<typeof DEFAULT_TIMES>
 
 /**
@@ -197,8 +191,6 @@ export function settingsOf(options: ConnectOptions & OwnerOptions): Settings {
     resume: options.resume ?? isApp,
     retry: options.retry,
     Policy: isApp && typeof token === 'function' ? FollowChannels : undefined,
-    Rooms,
-    Sender,
     lazy: options.lazy,
     owner: options[OWNER],
     signal: options.signal,

@@ -1,7 +1,6 @@
 import { WebSocket } from 'ws'
-import { RespcastClient } from '../../../web/client/client.ts'
 import { adaptWebSocket } from '../../../web/client/connection/web-socket.ts'
-import { settingsOf } from '../../../web/client/options.ts'
+import { connect, type RespcastClient } from '../../../web/client/index.ts'
 import { ENVIRONMENT } from '../../support/client/browser-client.ts'
 import { connectRaw } from '../../support/wire/resp-client.ts'
 import type { Product } from './drops.ts'
@@ -18,8 +17,8 @@ export async function respcastProduct(
   const clients: RespcastClient[] = []
   return {
     async subscribe(agent, receiver) {
-      const settings = settingsOf({ token: await newToken(), resume: true })
-      const client = new RespcastClient(`ws://127.0.0.1:${httpPort}/ws`, settings, {
+      const settings = { token: await newToken(), resume: true }
+      const client = connect(`ws://127.0.0.1:${httpPort}/ws`, settings, {
         ...ENVIRONMENT,
         openSocket: (url, protocols, listener) =>
           adaptWebSocket(new WebSocket(url, [...protocols], { agent }), listener),

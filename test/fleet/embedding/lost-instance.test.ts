@@ -6,7 +6,7 @@ import { TcpProxy } from '../../support/topologies/tcp-proxy.ts'
 
 const LEASE_SECONDS = 5
 const directives = { 'upstream-lease': LEASE_SECONDS }
-const shown = (...pages) =>
+const expectPages = (...pages) =>
   expect.poll(() => pages.map((page) => `${page.list.status} ${page.shown}`), { timeout: 110_000 })
 
 describe.each([true, false])('with history: %s', (history) => {
@@ -14,9 +14,9 @@ describe.each([true, false])('with history: %s', (history) => {
     const { instances, open } = await startDesk(onTestFinished, { history, directives })
     const [a, b] = instances
     const [ann, bob] = [open('ann', a.port), open('bob', a.port)]
-    await shown(ann, bob).toEqual(['live first', 'live first'])
+    await expectPages(ann, bob).toEqual(['live first', 'live first'])
     await b.crash({ text: 'second', removed: 'bob' })
-    await shown(ann).toEqual(['live second'])
+    await expectPages(ann).toEqual(['live second'])
     await expect.poll(() => bob.list.status, { timeout: 60_000 }).toBe('denied')
     expect(ann.loadsMs).toHaveLength(2)
   })
@@ -27,11 +27,11 @@ describe.each([true, false])('with history: %s', (history) => {
     onTestFinished(() => link.stop())
     const third = await start(await freePort(), link.port)
     const ann = open('ann', instances[0].port)
-    await shown(ann).toEqual(['live first'])
+    await expectPages(ann).toEqual(['live first'])
     await link.stop()
     await third.store('second')
     await link.accept()
-    await shown(ann).toEqual(['live second'])
+    await expectPages(ann).toEqual(['live second'])
   })
 })
 
@@ -39,11 +39,11 @@ test('an orderly restart, and a script that is killed, cause no reload', async (
   const { instances, start, open } = await startDesk(onTestFinished, { directives })
   const [a, b] = instances
   const pages = [open('ann', a.port), open('bob', b.port)]
-  await shown(...pages).toEqual(['live first', 'live first'])
+  await expectPages(...pages).toEqual(['live first', 'live first'])
   await (await start('none')).stop('SIGKILL')
   await b.stop('SIGTERM')
   await start(b.port)
   await sleep(2000 * LEASE_SECONDS)
-  await shown(...pages).toEqual(['live first', 'live first'])
+  await expectPages(...pages).toEqual(['live first', 'live first'])
   expect(pages.map(({ loadsMs }) => loadsMs.length)).toEqual([1, 1])
 })

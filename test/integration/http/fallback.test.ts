@@ -1,8 +1,7 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import { RespcastClient } from '../../../web/client/client.ts'
 import type { OpenSocket } from '../../../web/client/environment.ts'
 import { fallBack } from '../../../web/client/fallback/fallback.ts'
-import { settingsOf, type ConnectOptions } from '../../../web/client/options.ts'
+import { connect, type ConnectOptions } from '../../../web/client/index.ts'
 import { ENVIRONMENT } from '../../support/client/browser-client.ts'
 import { FakeClock } from '../../support/core/fake-clock.ts'
 import { connectByEvents } from '../../support/client/fallback-client.ts'
@@ -23,13 +22,13 @@ function clientOf(
     setTimeout(() => listener.closed(1006, ''), 5)
     return { send: () => {}, close: () => {} }
   }
-  const settings = settingsOf({
+  const settings = {
     transports: ['websocket', 'sse'],
     codec: 'text',
     reconnect: { baseMs: 10, maxMs: 20 },
     ...options,
-  })
-  const client = new RespcastClient<Record<string, string>>(server.wsUrl, settings, {
+  }
+  const client = connect<Record<string, string>>(server.wsUrl, settings, {
     ...ENVIRONMENT,
     clock,
     openSocket: broken,

@@ -18,7 +18,8 @@ const CALM_MS = 120_000
 const QUIET_MS = 70_000
 
 function write({ application, dice }, instance = application.pick()) {
-  for (let count = dice.pick([1, 1, 2, 4, 8]); instance && count > 0; count--)
+  if (!instance) return
+  for (let count = dice.pick([1, 1, 2, 4, 8]); count > 0; count--)
     void application.write(instance, dice.pick(Object.values(CHANNELS).flat()))
 }
 
@@ -106,7 +107,7 @@ function problemOf({ view, user, kind }, application) {
 }
 
 /** Each seed leaves some faults out, so that the others meet more often. @returns The first violation. */
-export async function play(seed, { faults = undefined, views = Object.keys(VIEWS) } = {}) {
+export async function play(seed, { faults = [], views = Object.keys(VIEWS) } = {}) {
   const dice = new Dice(seed)
   const time = new VirtualTime(NOW * 1000)
   time.replace(Math, 'random', dice.unit)
@@ -123,17 +124,17 @@ export async function play(seed, { faults = undefined, views = Object.keys(VIEWS
   try {
     await time.pass(1500)
     for (const kind of [...views, ...views]) open(kind)
-    const names = faults ?? Object.keys(FAULTS).filter(() => dice.oneIn(3))
-    let running = 0
+    const names = faults.length > 0 ? faults : Object.keys(FAULTS).filter(() => dice.oneIn(3))
+    const running = new Set()
     for (let steps = 4 + dice.below(30); steps > 0; steps--) {
       if (names.length > 0 && dice.oneIn(4)) {
-        running++
-        void FAULTS[dice.pick(names)](world).then(() => running--)
+        const fault = FAULTS[dice.pick(names)](world).then(() => running.delete(fault))
+        running.add(fault)
       } else if (dice.oneIn(15) && application.pick()) open()
       else dice.pick(EVENTS)(world)
       await time.pass(dice.pick(PAUSES_MS))
     }
-    while (running > 0) await time.pass(500)
+    while (running.size > 0) await time.pass(500)
     await time.pass(CALM_MS)
     const wrong = pages.map((page) => problemOf(page, application)).find(Boolean)
     const before = pages.map(({ requests }) => requests)

@@ -1,8 +1,7 @@
-import { RespcastClient } from '../../../web/client/client.ts'
 import { adaptWebSocket } from '../../../web/client/connection/web-socket.ts'
 import { loadDebug } from '../../../web/client/debug/load-debug.ts'
 import type { Environment } from '../../../web/client/environment.ts'
-import { settingsOf } from '../../../web/client/options.ts'
+import { connect, type RespcastClient } from '../../../web/client/index.ts'
 import type { ConnectOptions, WebSocketConstructor } from '../../../web/client/options.ts'
 import { systemClock } from '../../../server/base/clock.ts'
 
@@ -22,6 +21,6 @@ export function memoryClient(
     debug: loadDebug,
     ...changes,
   }
-  const settings = settingsOf({ reconnect: { baseMs: 1, maxMs: 1 }, ...options })
-  return new RespcastClient('ws://test/ws', settings, environment)
+  const settings = { reconnect: { baseMs: 1, maxMs: 1 }, ...options }
+  return connect('ws://test/ws', settings, environment)
 }

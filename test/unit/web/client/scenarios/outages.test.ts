@@ -135,7 +135,7 @@ test.each([
 ])('an outage without a new position ends with %s', async (_name, answer, calls) => {
   const { server, client } = await online()
   client.on('error', () => undefined)
-  const onGap = vi.fn(() => answer(store))
+  const onGap = vi.fn<() => unknown>(() => answer(store))
   const store = channelStore(client, 'a', { from: '7-9', initial: [], onGap })
   store.subscribe(() => undefined)
   server.socket.confirm('xsubscribe', 'a')
