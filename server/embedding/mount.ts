@@ -34,7 +34,7 @@ interface Mounted {
   readonly endRegistration: (isOverdue?: boolean) => void
   readonly gateway: Gateway
   /** To be called when a borrowed server listens. */
-  readonly noteListening: (() => void) | undefined
+  readonly noteListening: () => void
 }
 
 /**
@@ -93,7 +93,6 @@ async function start(
   }
   // The RESP port opens before the application can call `onPublish`.
   const endRegistration = gateway.core.hooks.beginRegistration()
-  announcePublisher(app, gateway.core)
   const started = gateway.start()
   if (savesHistory(config))
     saveWith(app, gateway, started, { slowClose, signals: options.signals ?? true })
@@ -114,21 +113,22 @@ async function start(
     await gateway.stop()
     throw error
   }
-  const noteListening = options.testing
+  const endWatch = options.testing
     ? undefined
     : warnIfUnreachable(app, core, options.log ?? visibleLogOf(app, emitWarningNow))
+  app.addHook('onListen', async () => announcePublisher(core))
+  const noteListening = (): void => {
+    endWatch?.()
+    announcePublisher(core)
+  }
   return { endRegistration, gateway, noteListening }
 }
 
 /** Makes the other gateways report an outage if this process dies. A script never listens, and may well exit without closing. */
-function announcePublisher({ server }: FastifyInstance, { node, control }: Core): void {
-  const announce = (): void => {
-    node.isPublisher = true
-    // The first request may come before the next heartbeat.
-    void control.sync()
-  }
-  if (server.listening) announce()
-  else server.once('listening', announce)
+function announcePublisher({ node, control }: Core): void {
+  node.isPublisher = true
+  // The first request may come before the next heartbeat.
+  void control.sync()
 }
 
 /** Closes the pages with the application's listener, and the rest after its requests and close hooks, which may still publish. */

@@ -67,7 +67,7 @@ export async function runOn(server: Server, options: AttachOptions): Promise<Run
       SLOW_CLOSE,
     )
     const onListening = (): void => {
-      noteListening?.()
+      noteListening()
       // Deferred, so that the code after `await attach()` or in the callback of `listen` has added its hooks.
       void sleep(0).then(() => endRegistration(true))
     }

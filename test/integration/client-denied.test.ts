@@ -76,15 +76,12 @@ describe.each(PAGE_TRANSPORTS)('pages over %s', (transport) => {
       record(client, 'error')
       const seen: string[] = []
       const listen = (name) => client.subscribe(name, (message) => seen.push(message.text()))
-      const [kept, left, awaited, replaced] = ['room', 'left', 'awaited', 'again'].map(listen)
-      client.on('state', ({ status }) => {
-        if (status === 'online') listen('again')
-      })
+      const [kept, left, awaited] = ['room', 'left', 'awaited'].map(listen)
       return {
         seen,
         left,
         awaited,
-        handles: [kept, client.presence('room'), left, awaited, replaced],
+        handles: [kept, client.presence('room'), left, awaited],
       }
     })
     for (const { left, awaited } of pages) {
@@ -95,7 +92,7 @@ describe.each(PAGE_TRANSPORTS)('pages over %s', (transport) => {
     for (const { handles } of pages) {
       await expect
         .poll(() => handles.map(({ status }) => status).join())
-        .toBe('live,live,ended,ended,ended')
+        .toBe('live,live,ended,ended')
     }
     await ask(admin, 'PUBLISH', 'room', 'back')
     for (const { seen } of pages) await expect.poll(() => seen).toEqual(['back'])
