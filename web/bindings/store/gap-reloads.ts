@@ -28,6 +28,8 @@ export class GapReloads {
   #sinceMs = 0
   #isReported = true
   #hasOutage = false
+  /** The last call has not succeeded, so a snapshot from its time may be only another rendering of the old one. */
+  #isUnfinished = false
   /** It waits for the time that the server assigns. */
   #isWaiting = false
   #closed = deferred()
@@ -72,7 +74,7 @@ export class GapReloads {
   rebuilt(): void {
     if (this.#parts.recovery().needsSnapshot) return
     this.#closed.resolve()
-    // That load calls nothing, and ends the failure.
+    // Unless `onGap` has thrown, that load calls nothing, and ends the failure.
     if (this.failure && this.#isReported) this.#loads.run()
   }
 
@@ -89,22 +91,22 @@ export class GapReloads {
   async #load(): Promise<void> {
     const parts = this.#parts
     const { clock } = parts.environment
-    if (this.#isReported && parts.recovery().hasSnapshot && !parts.recovery().needsSnapshot) return
+    const isClosed = parts.recovery().hasSnapshot && !parts.recovery().needsSnapshot
+    if (isClosed && this.#isReported && !this.#isUnfinished) return
     // Not earlier, or the answer to the previous call could close it.
     if (this.#hasOutage) parts.recovery().outage(this.#gap.position)
     parts.recover(this.#hasOutage)
-    this.#isReported = true
+    this.#isReported = this.#isUnfinished = true
     this.#hasOutage = false
     const result = parts.onGap({ spanMs: Math.round(this.#nowMs - this.#sinceMs), ...this.#gap })
     await result
+    this.#isUnfinished = false
     if (result instanceof Promise) parts.recovery().resolved()
     parts.recover(false)
     if (!parts.recovery().needsSnapshot) return
     this.#closed = deferred()
     await inTime(this.#closed.promise, undefined, (reject) =>
-      clock.after(SNAPSHOT_WAIT_MS, () =>
-        reject(new Error('onGap brought no snapshot that closes the gap')),
-      ),
+      clock.after(SNAPSHOT_WAIT_MS, () => reject(new Error('No new snapshot has closed the gap'))),
     )
   }
 

@@ -132,10 +132,18 @@ test('a snapshot after an outage replaces the value, even if it has the rows of 
 test.each([
   ['a new object with the same rows', (store) => store.offer({ from: '7-9', initial: [] }), 1],
   ['a promise, and a cache that keeps the old object', () => Promise.resolve(), 3],
+  [
+    'a repeat, if the first call renders the old rows anew and then fails',
+    async (store, call) => {
+      store.offer({ from: '7-9', initial: [] })
+      if (call === 1) throw new Error('no database')
+    },
+    2,
+  ],
 ])('an outage without a new position ends with %s', async (_name, answer, calls) => {
   const { server, client } = await online()
   client.on('error', () => undefined)
-  const onGap = vi.fn<() => unknown>(() => answer(store))
+  const onGap = vi.fn<() => unknown>(() => answer(store, onGap.mock.calls.length))
   const store = channelStore(client, 'a', { from: '7-9', initial: [], onGap })
   store.subscribe(() => undefined)
   server.socket.confirm('xsubscribe', 'a')
