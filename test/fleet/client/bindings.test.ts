@@ -96,6 +96,8 @@ test.each(CLIENTS)(
     await upstream.node.ask('PUBLISH', 'room:1', '2')
 
     const { client, publish, replay } = await start()
+    const clientGaps = []
+    client.on('gap', (gap) => clientGaps.push(gap))
     expect(await replay()).toEqual(['1', 'gap, replayed: true'])
     await publish('3')
     expect(await replay()).toEqual(['1', 'gap, replayed: true', '3'])
@@ -115,5 +117,6 @@ test.each(CLIENTS)(
     expect([reduced, gaps]).toEqual([3, 1])
     // It shares the first one's subscription, and so reads the history by itself.
     expect(await replay()).toEqual(['1', 'gap, replayed: true', '3', '4'])
+    expect(clientGaps).toEqual([])
   },
 )

@@ -39,6 +39,20 @@ describe('after a sign-in', () => {
     expect(page.requests).toHaveLength(2)
   })
 
+  test('a subscription that the denied login has ended can retry a later denial', async () => {
+    const world = new World()
+    const page = world.page(null)
+    const view = page.open('doc:1')
+    await expect(finished(view.ready)).rejects.toMatchObject({ code: 'ERR_DENIED' })
+    page.user = 'ann'
+    page.client.retry()
+    await finished(view.retry())
+    world.forbidden.add('ann doc:1')
+    await finished(world.hosts[0].recheck('ann'))
+    await pass(5)
+    await expect(finished(view.retry())).rejects.toMatchObject({ code: 'ERR_DENIED' })
+  })
+
   test('a retry that is denied too changes nothing about the next', async () => {
     const { page, client, view, delivered } = await afterSignIn()
     page.user = null

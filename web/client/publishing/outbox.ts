@@ -90,9 +90,8 @@ export class Outbox {
     this.#flights = new Flights(() => this.#nowMs + settings.replyTimeoutMs)
   }
 
-  /** The channel of each message. */
-  get channels(): Uint8Array[] {
-    return Array.from(this.#messages, ({ channel }) => channel)
+  get messages(): Outgoing[] {
+    return [...this.#messages]
   }
 
   /**

@@ -17,7 +17,7 @@ import type { DecoderHost } from '../subscription/decoder.ts'
 import { eventIn } from '../subscription/named.ts'
 import type { Bytes, Message } from '../types.ts'
 import { LatestQueue } from './latest.ts'
-import { randomId, type PublishOptions } from './message.ts'
+import { randomId, type Outgoing, type PublishOptions } from './message.ts'
 import { Outbox } from './outbox.ts'
 import { PublishedNames } from './published-names.ts'
 
@@ -84,9 +84,11 @@ export class Sender {
     return byteString(utf8Bytes(raw.sender)) === this.#host.online()?.user
   }
 
-  /** Reports whether the outbox has a message for a channel. */
+  /** Reports whether the outbox has an event for a channel. Other messages come back to their sender. */
   isSending(channel: string): boolean {
-    return this.#outbox.channels.some((each) => utf8Text(each) === channel)
+    const id = this.#own?.socket
+    const isEvent = ({ payload }: Outgoing) => id !== undefined && utf8Text(payload).includes(id)
+    return this.#outbox.messages.some((each) => utf8Text(each.channel) === channel && isEvent(each))
   }
 
   publish(channel: Bytes, data: unknown, options?: PublishOptions): Promise<number> {

@@ -148,6 +148,7 @@ export class Handle extends Target {
   start(mayAsk = true): void {
     const { signal } = this.#parts.options
     this.error = undefined
+    this.lacksLogin = false
     signal?.addEventListener('abort', this.#abort)
     if (signal?.aborted) this.#abort()
     else this.#parts.join(mayAsk)

@@ -68,7 +68,7 @@ export interface SubscriberParts extends HandleParts {
   readonly decode: Decoder
   /** Reports whether this client has sent or caused a message, and so skips it. */
   readonly isOwn: (raw: Message) => boolean
-  /** Reports whether this client's outbox has a message for a channel. */
+  /** Reports whether this client's outbox has an event for a channel. */
   readonly isSending: (channel: string) => boolean
   /** Reports whether the server records the senders of its followed channel. */
   readonly hasSenders: () => boolean
@@ -283,7 +283,9 @@ export class Subscriber extends Handle implements Untyped {
       isOwn ? undefined : decode(raw),
       position && justBefore(position),
       (message) => {
-        if (message) {
+        // It has waited for a load, and would draw into a view that the page has cleared.
+        if (this.#onStale && this.status === 'denied') this.invalidate()
+        else if (message) {
           events.guard(() => handler?.(message))
           if (this.listened.has('message')) this.dispatch('message', message)
           if (this.#keeps && !this.error) this.#keep({ message, position })

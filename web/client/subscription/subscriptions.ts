@@ -358,7 +358,8 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
 
   #missed(subscriber: Subscriber, exactMs: number, kept?: Position): void {
     const spanMs = Math.ceil(exactMs)
-    this.#gapMs = Math.max(this.#gapMs ?? 0, spanMs)
+    // No reload can fill a hole among kept messages.
+    if (!kept) this.#gapMs = Math.max(this.#gapMs ?? 0, spanMs)
     subscriber.gap(spanMs, kept)
   }
 

@@ -77,6 +77,16 @@ describe.each(Object.keys(WAYS).flatMap((way) => Object.keys(HANDLERS).map((kind
         2,
         0,
       ],
+      [
+        'the page publishes a message that comes back',
+        ({ server, client, add, loads }) => {
+          server.onPublish('a', () => new Promise((resolve) => setTimeout(resolve, 100, false)))
+          client.publish('a', {}, { retry: true }).catch(() => {})
+          loads[0].resolve(add(1))
+        },
+        1,
+        0,
+      ],
       ['the load fails', ({ add, loads }) => loads[0].reject(add(1)), 2, 1],
       ['the response comes after the timeout', ({ add }) => add(1) && pass(35_000), 3, 1],
     ])('the page ends equal to the database if %s', async (_name, disturb, count, failures) => {
@@ -92,6 +102,17 @@ describe.each(Object.keys(WAYS).flatMap((way) => Object.keys(HANDLERS).map((kind
         failures,
       ])
       expect(scene.state().status).toBe('live')
+    })
+
+    test('an event that has waited for a load does not follow a denial', async () => {
+      const { server, add, loads, page, state } = await start()
+      add(1)
+      await pass(0)
+      server.deny('a')
+      await pass(1000)
+      loads[0].resolve()
+      await pass(1000)
+      expect([state().status, page.rows]).toEqual(['denied', []])
     })
 
     test('events pass between failed loads, which end with the subscription', async () => {
