@@ -73,6 +73,62 @@ export async function withOutages(page) {
   }
 }
 
+/**
+ * Lets a test cut a page's network: its requests fail, and its WebSocket closes or goes silent. Only with `offline` does the browser report
+ * that. Call it before the page loads.
+ */
+export async function withCuts(page, kind: 'closed' | 'silent' | 'offline') {
+  const sockets = []
+  const held = []
+  let isCut = false
+  let cutsAtQuery = false
+  let failures = 0
+  await page.clock.install()
+  await page.routeWebSocket(/\/ws$/, (socket) => {
+    if (isCut) return void socket.close({ code: 1011 })
+    const server = socket.connectToServer()
+    const passTo = (end) => (data) => (isCut ? held.push(() => end.send(data)) : end.send(data))
+    socket.onMessage(passTo(server))
+    server.onMessage(passTo(socket))
+    sockets.push(socket)
+  })
+  await page.route('**/api/**', async (route) => {
+    const isQuery = route.request().url().includes('/orders')
+    if (isQuery && cutsAtQuery) await cut()
+    if (!isCut) return route.continue()
+    await route.abort()
+    if (isQuery) failures++
+  })
+
+  async function cut() {
+    isCut = true
+    cutsAtQuery = false
+    if (kind === 'offline') await page.context().setOffline(true)
+    if (kind !== 'silent')
+      await Promise.all(sockets.splice(0).map((socket) => socket.close({ code: 1011 })))
+  }
+
+  return {
+    cut,
+    /** Cuts when the page next asks for its rows. */
+    cutAtQuery: () => void (cutsAtQuery = true),
+    /** The number of queries that have failed. */
+    failures: () => failures,
+    /** Advances the page's clock, and lets each request fail that a timer has started. */
+    async pass(seconds) {
+      for (let second = 0; second < seconds; second++) {
+        await page.clock.runFor(1000)
+        await page.evaluate(`fetch('/api/probe').catch(() => {})`)
+      }
+    },
+    async mend() {
+      isCut = false
+      for (const send of held.splice(0)) if (kind === 'silent') send()
+      await page.context().setOffline(false)
+    },
+  }
+}
+
 /** Uses each feature as two users. @param restartGateways Runs before the application's own restart. */
 export async function playOrders(browser, orders, name, restartGateways = async () => {}) {
   const { page: ann, complaints } = await openPage(browser, orders.port, '/?user=ann')

@@ -54,7 +54,7 @@ describe('on the packed packages', () => {
       RESPCAST_CHANNELS: 'inbox:*,org:*:orders,order:*,job:*',
       RESPCAST_CONF_HISTORY: 'org:*:orders count 500',
       RESPCAST_CONF_HISTORY_2: 'inbox:*',
-      RESPCAST_CONF_HISTORY_3: 'job:* count 1',
+      RESPCAST_CONF_HISTORY_3: 'job:* count 1 age 86400',
       RESPCAST_CONF_PRESENCE: 'order:*',
     }
     const platform = await startPlatform()

@@ -16,7 +16,7 @@ export const channels = defineChannels({
   'order:{id}': { presence: true, subscribe: (user, { id }) => db.mayRead(user, Number(id)) },
   'job:{id}': {
     schema: payload<{ percent: number }>(),
-    history: { count: 1 },
+    history: { count: 1, age: 86_400 },
     subscribe: (user, { id }) => db.ownsJob(user, id),
   },
 })

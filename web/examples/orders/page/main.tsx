@@ -1,9 +1,8 @@
-import { QueryClientProvider } from '@tanstack/react-query'
+import { QueryClient, QueryClientProvider } from '@tanstack/react-query'
 import { StrictMode, useState } from 'react'
 import { createRoot } from 'react-dom/client'
 import { RespcastProvider, useSubscription } from 'respcast/react'
 import type { channels } from '../channels.ts'
-import { queries } from './api.ts'
 import { Orders } from './orders.tsx'
 
 declare module 'respcast/react' {
@@ -57,6 +56,7 @@ function Inbox() {
   )
 }
 
+const queries = new QueryClient()
 const url = import.meta.env.VITE_RESPCAST_URL ?? '/respcast'
 
 createRoot(document.getElementById('root')!).render(

@@ -1,30 +1,21 @@
-import { useMutation, useQuery } from '@tanstack/react-query'
+import { useMutation } from '@tanstack/react-query'
 import { useState } from 'react'
-import { useChannel, usePresence, useSubscription } from 'respcast/react'
-import type { Order } from '../db.ts'
-import { api, reload } from './api.ts'
+import { useChannel, usePresence } from 'respcast/react'
+import { api } from './api.ts'
+import { useOrders } from './use-orders.ts'
 
 export function Orders({ org, user }: { org: string; user: string }) {
   const [page, setPage] = useState(1)
   const [opened, setOpened] = useState<number>()
   const [job, setJob] = useState<string>()
-  const orders = useQuery({
-    queryKey: ['orders', org, page],
-    queryFn: () => api<{ rows: Order[]; pages: number }>(`orgs/${org}/orders?page=${page}`),
-  })
+  const { rows, pages, error, failure, isLive } = useOrders(org, page)
   const action = useMutation({
     mutationFn: ([path, body = {}]: [string, object?]) =>
       api<{ id: string }>(`orgs/${org}/${path}`, body),
   })
-  const refresh = () => reload(['orders', org])
-  const { status, error } = useSubscription(`org:${org}:orders`, {
-    onMessage: refresh,
-    onStale: refresh,
-  })
   if (error) return <main role="alert">{error}</main>
 
-  const { rows = [], pages = page } = orders.data ?? {}
-  const failure = action.error ?? orders.error
+  const problem = action.error ?? failure
   return (
     <main>
       <nav>
@@ -42,11 +33,11 @@ export function Orders({ org, user }: { org: string; user: string }) {
             </button>
           </>
         )}
-        <span role="status" className={status}>
-          {status === 'live' ? 'Live' : 'Connecting…'}
+        <span role="status" className={isLive ? 'live' : undefined}>
+          {isLive ? 'Live' : 'Connecting…'}
         </span>
       </nav>
-      {failure && <p role="alert">{failure.message}</p>}
+      {problem && <p role="alert">{problem.message}</p>}
       <table>
         <thead>
           <tr>
@@ -76,8 +67,8 @@ export function Orders({ org, user }: { org: string; user: string }) {
         <button disabled={page === 1} onClick={() => setPage(page - 1)}>
           Previous
         </button>
-        Page {page} of {pages}
-        <button disabled={page >= pages} onClick={() => setPage(page + 1)}>
+        Page {page} {pages ? `of ${pages}` : ''}
+        <button disabled={page >= (pages ?? 0)} onClick={() => setPage(page + 1)}>
           Next
         </button>
       </nav>

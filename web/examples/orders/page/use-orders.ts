@@ -1,0 +1,36 @@
+import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { useEffect } from 'react'
+import { useSubscription } from 'respcast/react'
+import type { Order } from '../db.ts'
+import { api } from './api.ts'
+
+/** Keeps a page of an organization's orders equal to the database. */
+export function useOrders(org: string, page: number) {
+  const queries = useQueryClient()
+  const query = useQuery({
+    queryKey: ['orders', org, page],
+    queryFn: () => api<{ rows: Order[]; pages: number }>(`orgs/${org}/orders?page=${page}`),
+    // A query fails at once, also while offline. The subscription repeats it, and is `pending` meanwhile.
+    retry: false,
+    networkMode: 'always',
+    // The cached rows of another page may have changed.
+    gcTime: 0,
+  })
+
+  const { status, error, reload } = useSubscription(`org:${org}:orders`, {
+    async onChange() {
+      const queryKey = ['orders', org]
+      // A first load that is in flight would otherwise be kept, with its older rows.
+      await queries.cancelQueries({ queryKey })
+      await queries.invalidateQueries({ queryKey }, { throwOnError: true })
+    },
+  })
+
+  // Hands a failed query for a new page to the subscription. Only while `live`, because `reload` skips the backoff.
+  useEffect(() => {
+    if (query.isError && status === 'live') reload()
+  }, [query.isError, status, reload])
+
+  const { rows = [], pages } = query.data ?? {}
+  return { rows, pages, error, failure: query.error, isLive: status === 'live' && query.isSuccess }
+}
