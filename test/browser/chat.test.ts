@@ -218,13 +218,34 @@ describeInChromium('the chat in Chromium', (browser) => {
     }
   })
 
-  test('offers to load the rooms again after the backend fails', async () => {
+  test('is not live while the rooms fail to load, and loads them again by itself or on request', async () => {
     const { port } = await startChat()
     const { page, click, expectRooms } = await openChat(browser(), port, 'ann')
-    await page.route('**/rooms', (route) => route.abort(), { times: 1 })
-    await page.reload()
+    async function failToLoad() {
+      await page.route('**/rooms', (route) => route.abort())
+      await page.reload()
+      await page.getByText('Cannot load the rooms.').waitFor()
+      expect(await page.locator('#status').innerText()).toBe('Reconnecting')
+    }
+    async function expectLoaded() {
+      await expectRooms('# general', '# design')
+      await page.getByText('Live', { exact: true }).waitFor()
+      expect(await page.getByRole('alert').count()).toBe(0)
+    }
+
+    await page.clock.install()
+    await failToLoad()
+    await page.unrouteAll()
+    await expectLoaded()
+
+    await failToLoad()
+    // Without timers, only the button starts another load. One that is under way must still fail.
+    await page.clock.pauseAt((await page.evaluate<number>('Date.now()')) + 5000)
+    await page.evaluate(`addEventListener('click', () => (window.isPressed = true), true)`)
+    await page.route('**/rooms', async (route) =>
+      (await page.evaluate('window.isPressed')) ? route.continue() : route.abort(),
+    )
     await click('Try again')
-    await expectRooms('# general', '# design')
-    expect(await page.getByRole('alert').count()).toBe(0)
+    await expectLoaded()
   })
 })

@@ -8,8 +8,8 @@ export const readKey = (room) => `read:${myId}:${room.id}`
 export const userHeader = { 'X-Demo-User': encodeURIComponent(myId) }
 
 /** Calls the backend. Throws an error with the backend's message if the request fails. */
-export async function api(method, path, { signal } = {}) {
-  const response = await fetch(path, { method, headers: userHeader, signal })
+export async function api(method, path) {
+  const response = await fetch(path, { method, headers: userHeader })
   if (!response.ok) throw new Error((await response.json()).message)
   return response
 }

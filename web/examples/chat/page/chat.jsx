@@ -1,5 +1,5 @@
-import { useEffect, useReducer, useState } from 'react'
-import { useChannel, useConnection } from 'respcast/react'
+import { useState } from 'react'
+import { useConnection, useSubscription } from 'respcast/react'
 import { api } from './api.js'
 import { Avatar } from './avatar.jsx'
 import { useOutgoing } from './outgoing.jsx'
@@ -10,8 +10,9 @@ const LABELS = { online: 'Live', waiting: 'Reconnecting', offline: 'Offline', de
 
 /** The list of rooms, and the open one. */
 export function Chat({ me, people }) {
-  const { status } = useConnection()
-  const { rooms, problem, reload } = useRooms(me)
+  const connection = useConnection()
+  const { rooms, hasFailed, reload } = useRooms(me)
+  const status = hasFailed && connection.status === 'online' ? 'waiting' : connection.status
   // Kept here, so that a message's failure is not lost while another room is open.
   const outgoing = useOutgoing()
   const [openId, setOpenId] = useState('general')
@@ -29,7 +30,7 @@ export function Chat({ me, people }) {
             # {each.id} {each !== room && <Unread room={each} me={me} />}
           </button>
         ))}
-        {problem && (
+        {hasFailed && (
           <p role="alert">
             Cannot load the rooms. <button onClick={reload}>Try again</button>
           </p>
@@ -44,23 +45,16 @@ export function Chat({ me, people }) {
   )
 }
 
-/** Loads the rooms once the inbox is live, and again after each message or gap in it. */
+/** Keeps the rooms equal to the database. A message in the inbox says that they have changed. */
 function useRooms(me) {
-  const { status, value, gap } = useChannel(`inbox:${me.id}`)
   const [rooms, setRooms] = useState()
-  const [problem, setProblem] = useState()
-  const [attempt, reload] = useReducer((count) => count + 1, 0)
+  const { paused, reload } = useSubscription(`inbox:${me.id}`, {
+    // `api` throws if the request fails, and the client then repeats it.
+    async onChange() {
+      const response = await api('GET', '/rooms')
+      setRooms(await response.json())
+    },
+  })
 
-  useEffect(() => {
-    if (status !== 'live') return undefined
-    const controller = new AbortController()
-    const { signal } = controller
-    setProblem(undefined)
-    api('GET', '/rooms', { signal })
-      .then((response) => response.json())
-      .then(setRooms, (error) => signal.aborted || setProblem(error))
-    return () => controller.abort()
-  }, [status, value, gap, attempt])
-
-  return { rooms, problem, reload }
+  return { rooms, hasFailed: paused?.code === 'LOADFAILED', reload }
 }
