@@ -211,6 +211,25 @@ describe.each<Mode>(['production', 'development'])('in %s, with two processes', 
     await ann.inspect(`${mode}-room`)
   })
 
+  test('keeps a message deleted that is published again after its deletion', async () => {
+    const [ann, bob] = [await visit('ann'), await visit('bob')]
+    await bob.say('late')
+    const script = (code) =>
+      project.type(`node --env-file=.env.local --input-type=module -e "
+        import { createBackend } from 'respcast/backend'
+        const respcast = createBackend()
+        ${code}"`)
+    const original = await script(`
+      const { messages } = await respcast.history('room:lobby')
+      console.log(btoa(messages.at(-1).payload))`)
+    expect(JSON.parse(atob(original.trim())).text).toBe('late')
+    await ann.button('Delete late').click()
+    await bob.expectMessages('bob: Deleted by a moderator')
+    await script(`await respcast.publish('room:lobby', atob('${original.trim()}'))`)
+    await ann.say('after')
+    await bob.expectMessages('bob: Deleted by a moderator', 'ann: after')
+  })
+
   test('renders the room on the server, and goes live without a hole', async () => {
     const [ann, bob] = [await visit('ann'), await visit('bob', project.second)]
     await bob.say('stored')

@@ -9,6 +9,7 @@ export function Room({ name, snapshot, user, users, removed, moderator }) {
   const router = useRouter()
   const { value, status, error } = useChannel(name, {
     ...snapshot,
+    reduce: addMessage,
     itemKey: (message) => message.id,
     onGap: () => router.refresh(),
   })
@@ -51,6 +52,12 @@ export function Room({ name, snapshot, user, users, removed, moderator }) {
       <Composer name={name} />
     </>
   )
+}
+
+// A deletion is final, even if the message is published after it.
+function addMessage(messages, { data }) {
+  const isDeleted = messages.some(({ id, text }) => id === data.id && text === null)
+  return isDeleted ? messages : [...messages, data]
 }
 
 function Composer({ name }) {
