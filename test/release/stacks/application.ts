@@ -16,34 +16,58 @@ const SHARED_SECTIONS = ['Embed Respcast', 'A server-rendered list that stays li
 
 export const PATIENCE = { timeout: 90_000, interval: 200 }
 
-/** A folder, so that it outlasts edits and restarts, and two processes share it. */
+/** The number of orders on a page. */
+export const PAGE_SIZE = 10
+
+/**
+ * A folder, so that it outlasts edits and restarts, and two processes share it. A query reads first and waits then, so that a change can
+ * overtake its response. An update waits between its commit and its publish while the file `hold-<title>` exists.
+ */
 const DATABASE = `
-  import { existsSync, readFileSync, writeFileSync } from 'node:fs'
-  export interface Order { id: number; title: string }
+  import { appendFileSync, existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+  import { setTimeout as sleep } from 'node:timers/promises'
+  export interface Order { id: number; title: string; status: string }
   const path = (name: string) => process.env.DATABASE + '/' + name
   const read = (): Order[] => JSON.parse(readFileSync(path('orders'), 'utf8'))
+  function write(orders: Order[]) {
+    writeFileSync(path('draft'), JSON.stringify(orders))
+    renameSync(path('draft'), path('orders'))
+  }
+  async function waitWhile(name: string) {
+    while (existsSync(path(name))) await sleep(20)
+  }
   export const db = {
     isMember: async (user: string, org: string) => org === 'acme' && !existsSync(path('removed-' + user)),
     removeMember: async (_org: string, user: string) => writeFileSync(path('removed-' + user), ''),
-    async orders(_org: string) {
-      writeFileSync(path('loading'), '')
-      while (existsSync(path('slow'))) await new Promise((resolve) => setTimeout(resolve, 20))
-      return read()
+    async orders(_org: string, status: string, page: number) {
+      const orders = read().filter((order) => status === 'all' || order.status === status)
+      appendFileSync(path('queries'), status + '-' + page + '\\n')
+      if (process.env.QUERY_MS) await sleep(Number(process.env.QUERY_MS))
+      await waitWhile('hold-' + status + '-' + page)
+      return orders.slice((page - 1) * ${PAGE_SIZE}, page * ${PAGE_SIZE})
     },
     async addOrder(_org: string, title: string) {
-      const order = { id: read().length + 1, title }
-      writeFileSync(path('orders'), JSON.stringify([...read(), order]))
+      const order = { id: read().length + 1, title, status: 'open' }
+      write([...read(), order])
       return order
+    },
+    async updateOrder(_org: string, id: number, change: Partial<Order>) {
+      write(read().map((order) => (order.id === id ? { ...order, ...change } : order)))
+      await waitWhile('hold-' + change.title)
     },
   }`
 
 const CONTROL = `
-  import { addOrder, removeMember } from './orders.js'
+  import { addOrder, removeMember, updateOrder } from './orders.js'
+  import { respcast } from './respcast.js'
   export async function control(url: string) {
-    const { add, remove } = Object.fromEntries(new URL(url, 'http://application').searchParams)
+    const { add, update, remove, recheck, ...change } = Object.fromEntries(new URL(url, 'http://application').searchParams)
+    const startMs = Date.now()
     if (add) await addOrder('acme', add)
+    if (update) await updateOrder('acme', Number(update), change)
     if (remove) await removeMember('acme', remove)
-    return 'done'
+    if (recheck) await respcast.recheck(recheck)
+    return 'done ' + startMs
   }`
 
 /** Without the variables of the test runner, by which frameworks change their behavior. */
@@ -66,7 +90,9 @@ export async function createApplication(stack: Stack, folder: string) {
   const env = environmentOf(folder)
   const { adapt = (text) => text, serverFolder, session } = stack
   const read = (name) => readFileSync(join(folder, name), 'utf8')
+  let isBuilt = false
   function write(name, text) {
+    isBuilt = false
     mkdirSync(dirname(join(folder, name)), { recursive: true })
     writeFileSync(join(folder, name), text)
   }
@@ -91,8 +117,15 @@ export async function createApplication(stack: Stack, folder: string) {
     ...blocksOf(SHARED_SECTIONS),
   }
   for (const [name, text] of Object.entries(shared)) write(join(serverFolder, name), text)
-  for (const [name, text] of Object.entries({ ...stack.files, ...blocksOf([stack.section]) }))
-    write(name, adapt(text))
+  const recipe = stack.section ? blocksOf([stack.section]) : {}
+  for (const [name, text] of Object.entries({ ...stack.files, ...recipe })) write(name, adapt(text))
+
+  async function runCommand(command, more = {}) {
+    const [program, ...args] = command.split(' ')
+    const result = await run(folder, program, args, { ...env, ...more })
+    isBuilt ||= command === stack.build
+    return result
+  }
 
   return {
     folder,
@@ -106,17 +139,20 @@ export async function createApplication(stack: Stack, folder: string) {
       write(name, before.replace(from, to))
       onTestFinished(() => write(name, before))
     },
-    run(command, more = {}) {
-      const [program, ...args] = command.split(' ')
-      return run(folder, program, args, { ...env, ...more })
-    },
+    run: runCommand,
+    /** Builds the application, unless the last build is of the present files. */
+    ensureBuilt: async () => isBuilt || runCommand(stack.build),
     /** An empty database, and no state of Respcast. */
     reset() {
       rmSync(join(folder, '.respcast'), { recursive: true, force: true })
-      return folderWith({ orders: '[{"id":1,"title":"first"}]' })
+      return folderWith({ orders: '[{"id":1,"title":"first","status":"open"}]' })
     },
     hasState: () => existsSync(join(folder, '.respcast')),
-    start: (command, variables) => startServer(folder, command, { ...env, ...variables }),
+    start(command, variables) {
+      // Nest's development server replaces the build.
+      isBuilt &&= command !== stack.dev
+      return startServer(folder, command, { ...env, ...variables })
+    },
   }
 }
 
@@ -165,6 +201,11 @@ async function startServer(cwd, command, variables) {
     await stop('SIGKILL')
   })
   await ready()
-  const control = async (query) => expect(await post(`/api/control?${query}`)).toContain('done')
+  /** @returns When the server began the change, in Unix milliseconds. */
+  async function control(query) {
+    const answer = await post(`/api/control?${query}`)
+    expect(answer).toContain('done')
+    return Number(/\d+/.exec(answer)[0])
+  }
   return { port, origin, launch, stop, post, ready, control, log: () => log }
 }

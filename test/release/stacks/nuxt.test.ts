@@ -1,4 +1,5 @@
+import { describeOwnQueries, describePaging } from './paging.suite.ts'
 import { describeRecipe } from './recipe.suite.ts'
 import { NUXT } from './stacks.ts'
 
-describeRecipe(NUXT)
+describeOwnQueries(describePaging(describeRecipe(NUXT)))

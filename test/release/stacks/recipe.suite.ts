@@ -1,59 +1,24 @@
-import { existsSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { chromium } from 'playwright-core'
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { claimsOf } from '../../../shared/token/decode.ts'
-import { complaintsOf, shellOptions } from '../../browser/chromium.ts'
 import { screenshot } from '../../browser/example.ts'
-import { folderWith } from '../../support/folder.ts'
-import { createApplication, PATIENCE } from './application.ts'
+import { PATIENCE } from './application.ts'
+import { databaseIn } from './database.ts'
+import { describeFaults } from './faults.suite.ts'
 import type { Stack } from './stacks.ts'
+import { useApplication } from './tabs.ts'
 
 const CHANNEL = 'org:acme:orders'
 
 /** Registers the tests that every recipe must pass. @returns What further tests of the same application need. */
 export function describeRecipe(stack: Stack) {
-  const context = { app: undefined, open, expectFeature }
-  const folder = folderWith({}, afterAll)
-  let browser
-  beforeAll(async () => {
-    context.app = await createApplication(stack, folder)
-    browser = await chromium.launch(shellOptions())
-  })
-  afterAll(() => browser?.close())
+  const context = Object.assign(useApplication(stack), { expectFeature })
+  const { open } = context
 
-  /** A tab of a user. @param prepare Runs before it loads the orders. */
-  async function open({ origin }, user, prepare = async (_page) => {}) {
-    const page = await browser.newPage()
-    onTestFinished(async ({ task }) => {
-      if (task.result?.state === 'fail' && !page.isClosed())
-        console.log(user, complaints, await page.locator('body').innerText())
-      await page.close()
-    })
-    page.setDefaultTimeout(PATIENCE.timeout)
-    await page.context().addCookies([{ name: 'user', value: user, url: origin }])
-    const complaints = complaintsOf(page)
-    await prepare(page)
-    await page.goto(`${origin}/orders/acme`)
-    const viewers = async () => {
-      const text = await page.locator('p', { hasText: 'Viewing' }).textContent({ timeout: 500 })
-      return text.match(/ann|bob/g)?.sort()
-    }
-    // Without shadow trees, which have the frameworks' toolbars.
-    const rows = () => page.locator('xpath=//li').allTextContents()
-    return {
-      page,
-      complaints,
-      expectRows: (...titles) => expect.poll(rows, PATIENCE).toEqual(titles),
-      expectViewers: (...users) => expect.poll(viewers, PATIENCE).toEqual(users),
-    }
-  }
-
-  /** Stores one row between the position and the query, and one between the render and the subscription. */
-  async function openDuringOrders(server, database) {
-    const [slow, loading] = ['slow', 'loading'].map((name) => join(database, name))
-    rmSync(loading, { force: true })
-    writeFileSync(slow, '')
+  /** Stores one row during the query of the render, and one between the render and the subscription. */
+  async function openDuringOrders(server, folder) {
+    const database = databaseIn(folder)
+    const before = database.queries().length
+    const release = database.hold('all-1')
     const [asked, stored] = [Promise.withResolvers(), Promise.withResolvers()]
     const opening = open(server, 'ann', (page) =>
       page.route('**/api/token', async (route) => {
@@ -62,9 +27,11 @@ export function describeRecipe(stack: Stack) {
         await route.continue()
       }),
     )
-    await expect.poll(() => existsSync(loading), PATIENCE).toBe(true)
+    // A single page makes no query before it has subscribed.
+    if (!stack.isSinglePage)
+      await expect.poll(() => database.queries().length, PATIENCE).toBeGreaterThan(before)
     await server.control('add=both')
-    rmSync(slow)
+    release()
     await asked.promise
     await server.control('add=late')
     stored.resolve()
@@ -77,6 +44,7 @@ export function describeRecipe(stack: Stack) {
     if (!stack.isSinglePage) expect(await html.text()).toMatch(/first(<!--.*?-->)?<\/li>/)
     const bob = await open(server, 'bob')
     await bob.expectViewers('bob')
+    await bob.expectRows('first')
     const ann = await openDuringOrders(server, database)
     for (const tab of [ann, bob]) {
       await tab.expectViewers('ann', 'bob')
@@ -157,11 +125,10 @@ export function describeRecipe(stack: Stack) {
     const server = await app.start(stack.start, { DATABASE, NODE_ENV: 'production' })
     const ann = await expectFeature(server, DATABASE)
 
-    // A row whose message is lost with the history arrives with a new snapshot.
+    // A crash can come between a commit and its publish.
     await server.stop('SIGKILL')
+    databaseIn(DATABASE).add('lost')
     const titles = [...ROWS, 'lost']
-    const orders = titles.map((title, at) => ({ id: at + 1, title }))
-    writeFileSync(join(DATABASE, 'orders'), JSON.stringify(orders))
     server.launch()
     await ann.expectRows(...titles)
     await ann.expectViewers('ann')
@@ -181,6 +148,8 @@ export function describeRecipe(stack: Stack) {
     await ann.expectRows(...titles, 'next', 'last')
     expect(await ann.page.evaluate('window.isSamePage')).toBe(true)
   })
+
+  describeFaults(context)
 
   return context
 }

@@ -1,9 +1,11 @@
 // What each framework's generator writes, and its stock commands. Only Nest's generator works without a download from its code host.
 
+import { namedBlock } from '../../support/manual/named-blocks.ts'
+
 export interface Stack {
   readonly name: string
-  /** The heading of its recipe. */
-  readonly section: string
+  /** The heading of its recipe. Without one, `files` has the recipe. */
+  readonly section?: string
   readonly packages: readonly string[]
   /** Arguments of `npx` that create the project in the working folder. */
   readonly generator?: readonly string[]
@@ -22,6 +24,8 @@ export interface Stack {
   readonly bundlesRespcast?: boolean
   /** Its page is rendered in the browser. */
   readonly isSinglePage?: boolean
+  /** The requests of a load that fails. Default 1. */
+  readonly attempts?: number
 }
 
 const ICON = '<link rel="icon" href="data:," />'
@@ -45,7 +49,7 @@ const sveltekit = (major: number, tsconfig: object, adapt = (text: string) => te
       ...tsconfig,
       compilerOptions: { strict: true, skipLibCheck: true },
     }),
-    'src/app.html': `<!doctype html><head>${ICON}%sveltekit.head%</head><body><div>%sveltekit.body%</div></body>`,
+    'src/app.html': `<!doctype html><head>${ICON}%sveltekit.head%</head><body data-sveltekit-preload-data="hover"><div>%sveltekit.body%</div></body>`,
     'src/routes/api/control/+server.ts': `
       import { control } from '#lib/server/control.js'
       export const POST = async ({ url }) => new Response(await control(url.href))`,
@@ -89,6 +93,8 @@ export const NUXT: Stack = {
   build: 'nuxt build',
   start: 'node .output/server/index.mjs',
   check: ['nuxt typecheck'],
+  // $fetch repeats a failed request once.
+  attempts: 2,
 }
 
 export const REACT_ROUTER: Stack = {
@@ -186,14 +192,14 @@ export const NEST: Stack = {
         @Get('client/:name') @Header('content-type', 'text/javascript')
         client(@Param('name') name: string) { return readFileSync('node_modules/respcast/dist/client/' + name, 'utf8') }
       }`,
-    'frontend/index.html': `<!doctype html>${ICON}<main><p></p><ul></ul></main>
+    'frontend/index.html': `<!doctype html>${ICON}<p role="status"></p><main><p></p><ul></ul></main>
       <script type="importmap">{ "imports": { "respcast/client": "/client/client.js" } }</script>
       <script>
         const $ = (selector) => document.querySelector(selector)
         const rowOf = ({ title }) => Object.assign(document.createElement('li'), { textContent: title })
         const showOrders = (orders) => $('ul').replaceChildren(...orders.map(rowOf))
-        const showViewers = (users) => $('p')?.replaceChildren('Viewing: ' + users.join(', '))
-        const showDenial = () => $('main').replaceChildren('Access denied')
+        const showViewers = (users) => $('main p').replaceChildren('Viewing: ' + users.join(', '))
+        const showStatus = (status) => $('[role=status]').replaceChildren(status)
       </script>
       <script type="module" src="/orders.js"></script>`,
   },
@@ -204,5 +210,73 @@ export const NEST: Stack = {
   build: 'nest build',
   start: 'node dist/main',
   check: ['tsc -p tsconfig.build.json --noEmit'],
+  isSinglePage: true,
+}
+
+const ofNodeGuide = (file: string) => namedBlock('docs/start/node.md', file)
+
+/** The guide for a server of your own. Its surroundings have the endpoint and links of the other recipes. */
+export const REACT: Stack = {
+  name: 'React',
+  packages: ['express', 'zod', 'react', 'react-dom', '@tanstack/react-query', 'vite', 'tsx'],
+  files: {
+    ...Object.fromEntries(
+      ['channels.ts', 'live.tsx', 'table.tsx'].map((file) => [file, ofNodeGuide(file)]),
+    ),
+    'server.ts': `${ofNodeGuide('server.ts')}export { app, respcast }`,
+    'respcast.ts': `export { respcast } from './server.ts'`,
+    'main.ts': `
+      import express from 'express'
+      import { app } from './server.ts'
+      import { control } from './control.ts'
+      import { loadOrders } from './orders.ts'
+      import { userIdOf } from './session.ts'
+      app.post('/api/control', async ({ url }, response) => response.send(await control(url)))
+      app.get('/api/orders/:org', async (request, response) => {
+        const list = await loadOrders(await userIdOf(request), request.params.org, new URLSearchParams(request.query))
+        response.status(list ? 200 : 403).json(list)
+      })
+      app.get('/orders/:org', (_request, response) => response.sendFile('index.html', { root: 'dist' }))
+      app.use(express.static('dist'))`,
+    'index.html': `<!doctype html>${ICON}<div id="root"></div><script type="module" src="/main.tsx"></script>`,
+    'orders.tsx': `
+      export async function loadOrders(org, status, page) {
+        const response = await fetch('/api/orders/' + org + '?' + new URLSearchParams({ status, page }))
+        if (!response.ok) throw new Error('Cannot load the orders: ' + response.status)
+        return (await response.json()).orders
+      }
+      export const Table = ({ rows = [] }) => <ul>{rows.map(({ id, title }) => <li key={id}>{title}</li>)}</ul>`,
+    'main.tsx': `
+      import { QueryClient, QueryClientProvider } from '@tanstack/react-query'
+      import { useEffect, useState } from 'react'
+      import { createRoot } from 'react-dom/client'
+      import { Live } from './live.tsx'
+      import { Orders } from './table.tsx'
+      function App() {
+        const [search, setSearch] = useState(location.search)
+        useEffect(() => addEventListener('popstate', () => setSearch(location.search)), [])
+        function follow(event) {
+          event.preventDefault()
+          history.pushState(null, '', event.target.href)
+          setSearch(location.search)
+        }
+        const { status = 'all', page = 1 } = Object.fromEntries(new URLSearchParams(search))
+        const links = { All: 'all', Open: 'open', Next: status + '&page=' + (Number(page) + 1) }
+        return <>
+          <nav>{Object.entries(links).map(([text, to]) => <a key={text} href={'?status=' + to} onClick={follow}>{text} </a>)}</nav>
+          <Orders org="acme" filter={status} page={Number(page)} />
+        </>
+      }
+      createRoot(document.getElementById('root')).render(
+        <QueryClientProvider client={new QueryClient()}><Live userId={document.cookie.slice(5)}><App /></Live></QueryClientProvider>,
+      )`,
+  },
+  serverFolder: '.',
+  session: ["request: import('express').Request", 'request.headers.cookie'],
+  adapt: (text) => text.replace('listen(3000)', "listen(Number(process.env.PORT), '127.0.0.1')"),
+  dev: 'tsx watch main.ts',
+  build: 'vite build',
+  start: 'node --import tsx main.ts',
+  check: [],
   isSinglePage: true,
 }

@@ -1,4 +1,5 @@
+import { describePaging } from './paging.suite.ts'
 import { describeRecipe } from './recipe.suite.ts'
 import { SVELTEKIT_2 } from './stacks.ts'
 
-describeRecipe(SVELTEKIT_2)
+describePaging(describeRecipe(SVELTEKIT_2))

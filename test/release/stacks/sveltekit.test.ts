@@ -5,10 +5,25 @@ import { startPlatform } from '../../support/platform/platform.ts'
 import { VARIABLES } from '../../support/platform/variables.ts'
 import { Node } from '../../support/topologies/node.ts'
 import { GUIDE, PATIENCE } from './application.ts'
+import { describePaging } from './paging.suite.ts'
 import { describeRecipe } from './recipe.suite.ts'
 import { SVELTEKIT } from './stacks.ts'
 
 const recipe = describeRecipe(SVELTEKIT)
+const openList = describePaging(recipe)
+
+test('a change after a link was preloaded appears on its page', async () => {
+  const { server, tab, expectPage, rename, holdQuery } = await openList()
+  const hover = () => tab.page.getByRole('link', { name: 'Next' }).hover()
+  const release = await holdQuery('all-2', hover)
+  release()
+  await server.control('update=12&title=changed')
+  // The page has taken that message when it shows the next change.
+  await rename(1, 'shown')
+  await tab.click('Next')
+  await expectPage('all', 2)
+  expect(await tab.rows()).toContain('changed')
+})
 
 test('two instances share an upstream, which the build does not need', async () => {
   const { app, open } = recipe
