@@ -1,6 +1,6 @@
 /**
- * The reloads and token requests of open pages when one of two embedded instances restarts in order, and when it is killed between a
- * commit and its publish. Each page is one user with one list, a channel with history, and `onChange`. All pages share one process.
+ * The reloads and token requests of open pages when one of two embedded instances is killed between a commit and its publish, and
+ * when one restarts in order. Each page is one user with one list, a channel with history, and `onChange`. All pages share one process.
  *
  * `npm run bench -- reloads [--pages N --watch S]`: 2,000 pages, which are watched for 120 s after each event.
  */
@@ -28,7 +28,7 @@ try {
     await waitUntil(`page ${at}`, () => page.shown === 'first', 60_000)
   })
 
-  async function watch(name, text, event) {
+  async function watch(name, event) {
     const startMs = performance.now()
     await event()
     await sleep(1000 * Number(values.watch))
@@ -48,18 +48,18 @@ try {
         .join(' to ')
       return [`${seconds.length}`, `${peak}`, seconds.length > 0 ? `${span} s` : '-']
     }
-    const right = pages.filter(({ list, shown }) => list.status === 'live' && shown === text)
+    const right = pages.filter(({ list, shown }) => list.status === 'live' && shown === 'second')
     return [name, ...columns('loadsMs'), ...columns('tokensMs'), `${right.length}`]
   }
 
   const rows = [
-    await watch('Orderly restart', 'first', async () => {
-      await instances[1].stop('SIGTERM')
+    await watch('Kill', async () => {
+      await instances[1].crash({ text: 'second', removed: 'no user' })
       await start(instances[1].port)
     }),
-    // This instance has all pages by now, so they also reconnect.
-    await watch('Kill', 'second', async () => {
-      await instances[0].crash({ text: 'second', removed: 'nobody' })
+    // This instance has all pages by now.
+    await watch('Orderly restart', async () => {
+      await instances[0].stop('SIGTERM')
       await start(instances[0].port)
     }),
   ]
