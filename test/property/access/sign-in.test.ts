@@ -1,6 +1,6 @@
 // Signing in and out without a page load, shared tabs, and the names in a full token.
 
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { SignedOutError } from '../../../web/client/index.ts'
 import { tokenFor } from '../../support/token/tokens.ts'
 import { finished, pass, World } from './world.ts'
@@ -51,6 +51,23 @@ describe('after a sign-in', () => {
     await finished(world.hosts[0].recheck('ann'))
     await pass(5)
     await expect(finished(view.retry())).rejects.toMatchObject({ code: 'ERR_DENIED' })
+  })
+
+  test('a reload during a denial runs once the channel is granted again', async () => {
+    const world = new World()
+    const onChange = vi.fn<() => void>()
+    const view = world.page('ann').client.subscribe('doc:1', { onChange, on: { denied() {} } })
+    await pass(1)
+    world.forbidden.add('ann doc:1')
+    await finished(world.hosts[0].recheck('ann'))
+    await pass(5)
+    view.reload()
+    await pass(5)
+    expect([view.status, onChange.mock.calls.length]).toEqual(['denied', 1])
+    world.forbidden.clear()
+    await finished(view.retry())
+    await pass(5)
+    expect([view.status, onChange.mock.calls.length]).toEqual(['live', 2])
   })
 
   test('a retry that is denied too changes nothing about the next', async () => {

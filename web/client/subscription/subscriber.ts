@@ -264,7 +264,7 @@ export class Subscriber extends Handle implements Untyped {
   reload(): void {
     // Later, so that a framework has applied the change of the query.
     queueMicrotask(() => {
-      if (!this.error && this.status !== 'denied') for (const loads of this.#loads) loads.run(true)
+      if (!this.error) for (const loads of this.#loads) loads.run(this.status !== 'denied')
     })
   }
 
