@@ -70,7 +70,9 @@ export function lifecycle(core: Subsystems) {
       core.fence.stop()
       core.sweeper.stop()
       core.peerLog.flush()
-      await Promise.all([core.history.stop(), core.presence.stop(), core.control.stop()])
+      // Its peers then take the stop for a crash, and report the loss in its place.
+      const lapses = core.node.isPublisher && core.outageNotices.holdsLoss
+      await Promise.all([core.history.stop(), core.presence.stop(), core.control.stop(lapses)])
       await Promise.all([
         core.tokens.stop(),
         core.aclFile.close(),

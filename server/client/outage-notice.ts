@@ -22,6 +22,8 @@ const MIN_OUTAGE_MS = 1_000
 const RECOVERY_MS = 5_000
 /** Single losses cause an outage at most this often, so that a crash loop cannot keep every page reloading. */
 const LOSS_INTERVAL_MS = 60_000
+/** By then, a heartbeat has taken an outage to the peers. */
+const SHARING_MS = 5_000
 
 /** The reason for a pause: all subscriptions of a kind are affected, or some plain ones. */
 type Cause = PausedScope | Interruption
@@ -60,6 +62,8 @@ export class OutageNotices {
   #failingSinceMs: number | undefined
   /** When a publish of the embedding application last failed, by the shared clock. */
   #failedMs = 0
+  /** When it last reported such a loss, or that of a peer. */
+  #reportedMs = -Infinity
   #hasServed = false
   #timer: Timer | undefined
 
@@ -88,6 +92,17 @@ export class OutageNotices {
   /** Takes the error of an embedding application's publish. Nothing repeats that call, so even a short problem is an outage. */
   publishFailed({ retry, causeCode }: ErrorCause): void {
     if (retry || causeCode === 'UNKNOWN') this.#failedMs = this.#parts.sharedClock.wallMs()
+  }
+
+  /** It knows of a loss that its peers may never report, should it stop now. */
+  get holdsLoss(): boolean {
+    const { history, sharedClock } = this.#parts
+    const isShared = sharedClock.wallMs() > this.#reportedMs + SHARING_MS
+    return !isShared || this.#lostMs > (history.outage?.endMs ?? 0)
+  }
+
+  get #lostMs(): number {
+    return Math.ceil(Math.max(this.#failedMs, this.#parts.control.lostPublisherMs ?? 0))
   }
 
   #check(): void {
@@ -135,14 +150,16 @@ export class OutageNotices {
 
   /** Reports an outage for a change that an application may have stored and not published, unless a later outage covers it. */
   #checkLosses(): void {
-    const { brokerStatus, control, history, sharedClock } = this.#parts
+    const { brokerStatus, history, sharedClock } = this.#parts
     // Until then, it does not know the outages that its peers have reported.
     if (brokerStatus.problems.length > 0 || history.hasStarted === false) return
-    const lostMs = Math.ceil(Math.max(this.#failedMs, control.lostPublisherMs ?? 0))
+    const lostMs = this.#lostMs
     const nowMs = Math.floor(sharedClock.wallMs())
     const lastMs = history.outage?.endMs ?? 0
-    if (lostMs > lastMs && nowMs >= Math.max(lostMs, lastMs + LOSS_INTERVAL_MS))
+    if (lostMs > lastMs && nowMs >= Math.max(lostMs, lastMs + LOSS_INTERVAL_MS)) {
       history.outage = { endMs: nowMs, head: history.head }
+      this.#reportedMs = nowMs
+    }
   }
 
   /** @returns True if a pause begins or ends. */

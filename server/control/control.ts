@@ -129,6 +129,10 @@ export interface Control {
   readonly figures: ControlFigures | undefined
   /** The clock of the upstream in ms since 1970, as far as it is known; alone the wall clock. */
   readonly upstreamMs: number
-  /** Leaves a tombstone, so that no other gateway waits for this one. Call it only when every client's socket is closed. */
-  stop(): Promise<void>
+  /**
+   * Leaves a tombstone, so that no other gateway waits for this one. Call it only when every client's socket is closed.
+   *
+   * @param lapses Lets the lease run out instead, as in a crash.
+   */
+  stop(lapses?: boolean): Promise<void>
 }

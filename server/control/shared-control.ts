@@ -269,11 +269,11 @@ export class SharedControl implements Control, ControlUser {
     this.#lookTimer = clock.every(LOOK_MS, () => this.checkLease())
   }
 
-  async stop(): Promise<void> {
+  async stop(lapses = false): Promise<void> {
     this.#beatTimer?.cancel()
     this.#lookTimer?.cancel()
     this.#isStarted = false
-    if (this.#parts.line.isUp) await this.#parts.store.leave(this.#id)
+    if (this.#parts.line.isUp && !lapses) await this.#parts.store.leave(this.#id)
   }
 
   get self(): NodeRecord {

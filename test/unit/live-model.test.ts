@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { play } from '../property/live-model/sequence.ts'
 
 // The long form is `npm run chaos -- live`.
-test.each([1, 2, 3, 4, 5, 6, 7, 8, 381, 835])(
+test.each([1, 2, 3, 4, 5, 6, 7, 8, 17, 381, 835])(
   'once the faults end, every live page equals the database and is quiet (seed %i)',
   async (seed) => expect(await play(seed)).toBeUndefined(),
 )

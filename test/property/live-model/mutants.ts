@@ -37,7 +37,7 @@ export const MUTANTS: readonly (Edit & { readonly breaks: RegExp })[] = [
     name: 'no peer reports a crashed instance',
     breaks: /live and wrong/,
     file: NOTICES,
-    search: 'control.lostPublisherMs ?? 0',
+    search: 'this.#parts.control.lostPublisherMs ?? 0',
     replace: '0',
   },
   {
@@ -46,6 +46,13 @@ export const MUTANTS: readonly (Edit & { readonly breaks: RegExp })[] = [
     file: NOTICES,
     search: 'Math.max(this.#failedMs,',
     replace: 'Math.max(0,',
+  },
+  {
+    name: 'an instance that restarts in order forgets a loss that it has not reported',
+    breaks: /live and wrong/,
+    file: 'server/assembly/lifecycle.ts',
+    search: 'core.control.stop(lapses)',
+    replace: 'core.control.stop()',
   },
   {
     name: 'a page keeps its token after an outage',
