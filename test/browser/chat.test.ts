@@ -239,7 +239,7 @@ describeInChromium('the chat in Chromium', (browser) => {
     await expectLoaded()
 
     await failToLoad()
-    // Without timers, only the button starts another load. One that is under way must still fail.
+    // Without timers, only the button starts another load. One that is in flight must still fail.
     await page.clock.pauseAt((await page.evaluate<number>('Date.now()')) + 5000)
     await page.evaluate(`addEventListener('click', () => (window.isPressed = true), true)`)
     await page.route('**/rooms', async (route) =>

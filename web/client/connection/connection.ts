@@ -177,7 +177,7 @@ export class Connection {
     void this.#listener.online()
   }
 
-  /** The server has accepted another user than before. A token was checked before its login, but a cookie may be anybody's. */
+  /** The server has accepted another user than before. A token was checked before its login, but a cookie may be any user's. */
   admitsOtherUser(): boolean {
     const isAdmitted = this.#token !== undefined || this.tokens.maySwitch
     if (!isAdmitted) this.#signedOut(new OtherUserError())
