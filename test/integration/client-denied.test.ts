@@ -80,12 +80,12 @@ describe.each(PAGE_TRANSPORTS)('pages over %s', (transport) => {
       return {
         seen,
         left,
-        awaited,
+        ready: awaited.ready,
         handles: [kept, client.presence('room'), left, awaited],
       }
     })
-    for (const { left, awaited } of pages) {
-      await expect(awaited.ready).rejects.toMatchObject({ code: 'ERR_DENIED' })
+    for (const { left, ready } of pages) {
+      await expect(ready).rejects.toMatchObject({ code: 'ERR_DENIED' })
       await left.unsubscribe()
     }
     await ask(admin, 'TOKEN', 'UNREVOKE', '1')

@@ -91,7 +91,7 @@ describe.each(Object.keys(WAYS).flatMap((way) => Object.keys(HANDLERS).map((kind
       ['the response comes after the timeout', ({ add }) => add(1) && pass(35_000), 3, 1],
     ])('the page ends equal to the database if %s', async (_name, disturb, count, failures) => {
       const scene = await start()
-      await disturb(scene)
+      await Promise.resolve(disturb(scene))
       for (let round = 0; round < 4; round++) {
         await pass(5000)
         for (const load of scene.loads.toReversed()) load.resolve()
