@@ -77,7 +77,7 @@ export async function startTabsSite(browser) {
     // This one loads signed out.
     const late = await open()
     for (const tab of tabs) await inPage(tab, 'client.state.cause?.name').toBe('signed-out')
-    expect(await late.evaluate('room.status')).toBe('ended')
+    expect(await late.evaluate('room.status')).toBe('denied')
     await expect.poll(() => sockets().length).toBe(0)
     site.user = 'ann'
     for (const tab of tabs) await tab.evaluate('client.retry()')

@@ -105,7 +105,10 @@ describeInChromium('the chat on the Compose deployment', (browser) => {
     for (const user of [ann, bob, cleo]) {
       await user.expectMessages(...log)
       // Chromium logs each failed connection to the killed gateway.
-      const complaints = user.complaints.filter((text) => !text.startsWith('WebSocket connection'))
+      const complaints = user.complaints
+        .filter((text) => !text.startsWith('WebSocket connection'))
+        // A reload of her rooms may have fallen into the time without a network.
+        .filter((text) => user !== cleo || !/ERR_INTERNET_DISCONNECTED|Failed to fetch/.test(text))
       expect(complaints).toEqual(malformed.map(() => expect.stringContaining('DecodeError')))
     }
   }, 180_000)

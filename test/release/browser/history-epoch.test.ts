@@ -25,18 +25,19 @@ describeInChromium('messages that were kept from an earlier epoch', (browser) =>
     const frameworks = await bundleFrameworks()
 
     /** Opens the page, and closes it once it has caught up. @returns The last position that it rendered. */
-    async function visit(from: string, value: string[]): Promise<string> {
+    async function visit(from: string, value: string[], hasGap = false): Promise<string> {
       const page = await openClient(context, gateway.httpPort, { token: await tokenOf('ann') })
       await page.addScriptTag({ content: frameworks })
       await page.evaluate(`${REACT_LINES}; render(h(Lines, { name: 'room', from: '${from}' }))`)
-      await inPage(page, 'shown').toMatchObject({ value, loading: false, hasGap: false })
+      await inPage(page, 'shown').toMatchObject({ value, loading: false, hasGap })
       const position = await page.evaluate<string>('shown.position')
       expect(await page.evaluate('errors')).toEqual([])
       await page.close()
       return position
     }
 
-    const first = await visit('start', ['1', '2'])
+    // Messages may have gone unrecorded during the restart, which only the replay reports.
+    const first = await visit('start', ['1', '2'], true)
     const quiet = await visit(first, [])
     await gateway.ask('PUBLISH room 3')
     await visit(first, ['3'])
