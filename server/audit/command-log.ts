@@ -34,7 +34,7 @@ export class CommandLog {
   constructor(options: AuditOptions) {
     const fileOf = (kind: CommandKind): AuditFile<CommandEntry> =>
       new AuditFile(
-        { ...options, path: siblingPath(options.path, kind), isLazy: true },
+        { ...options, path: () => siblingPath(options.path(), kind), isLazy: true },
         isCommandEntry,
       )
     this.#files = { admin: fileOf('admin'), data: fileOf('data') }

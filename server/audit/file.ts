@@ -10,8 +10,8 @@ import { linesWith } from './search.ts'
 
 /** The location and limits of an audit file. */
 export interface AuditOptions {
-  /** Absolute; empty keeps no file. */
-  readonly path: string
+  /** Absolute, and final once the file is opened; empty keeps no file. */
+  readonly path: () => string
   readonly clock: Clock
   /** The current `token-audit-max`. */
   readonly maxBytes: () => number
@@ -55,7 +55,7 @@ const EXPECTED_KEPT_MS = 86_400_000
 export class AuditFile<Entry extends Dated> {
   readonly #isEntry: (value: object) => value is Entry
   readonly #isLazy: boolean
-  readonly #path: string
+  readonly #path: () => string
   readonly #maxBytes: () => number
   readonly #confirm: () => Promise<void>
   readonly #clock: Clock
@@ -103,7 +103,7 @@ export class AuditFile<Entry extends Dated> {
    * @throws RespcastError `ERR_DATA_DIR`: it cannot be written, or has an unknown format version.
    */
   async open(): Promise<void> {
-    const path = this.#path
+    const path = this.#path()
     if (path === '') return
     this.#isClosed = false
     try {
@@ -138,7 +138,7 @@ export class AuditFile<Entry extends Dated> {
    */
   append(entry: Entry): Promise<void> {
     this.remember(entry)
-    if (this.#path === '') return Promise.resolve()
+    if (this.#path() === '') return Promise.resolve()
     if (this.#unsupported) return Promise.reject(this.#unsupported)
     if (this.#waiting.length >= MAX_WAITING)
       return Promise.reject(new Error('the disk cannot keep up'))
@@ -180,7 +180,7 @@ export class AuditFile<Entry extends Dated> {
     test: (entry: Entry) => boolean,
     count: number,
   ): Promise<Entry[]> {
-    const path = this.#path
+    const path = this.#path()
     await this.#last
     if (path === '' || this.problem) return this.recent(Infinity).filter(test).slice(0, count)
     const found: Entry[] = []
@@ -272,8 +272,8 @@ export class AuditFile<Entry extends Dated> {
       await handle?.close()
     }
     // Read from the file, because it may be from before a restart, or a log shipper may have taken it.
-    const replaced = await readTail(`${this.#path}.1`).catch(() => '')
-    await this.#files.rename(this.#path, `${this.#path}.1`)
+    const replaced = await readTail(`${this.#path()}.1`).catch(() => '')
+    await this.#files.rename(this.#path(), `${this.#path()}.1`)
     this.#isTorn = false
     this.#noteDeleted(this.#entriesOf(recordsOf(replaced)).at(-1))
   }
@@ -281,16 +281,16 @@ export class AuditFile<Entry extends Dated> {
   #noteDeleted(newest: Entry | undefined): void {
     const keptMs = newest ? this.#clock.wallMs() - newest.atMs : Infinity
     if (keptMs >= EXPECTED_KEPT_MS) return
-    const path = this.#path
+    const path = this.#path()
     this.#log?.warnOfLoss('audit', () => ({ path, keptSeconds: keptSecondsOf(keptMs) }), path)
   }
 
   /** Opens the file. A new one is in its folder for good before anything is said to be in it. */
   async #openHandle(): Promise<FileHandle> {
-    const handle = await this.#files.open(this.#path, 'a', 0o600)
+    const handle = await this.#files.open(this.#path(), 'a', 0o600)
     this.#handle = handle
     this.#bytes = (await handle.stat()).size
-    if (this.#bytes === 0) await syncFolderOf(this.#path, this.#files)
+    if (this.#bytes === 0) await syncFolderOf(this.#path(), this.#files)
     return handle
   }
 }

@@ -5,7 +5,7 @@ import { DirectoryLock, foldersOf, type LockOptions } from './directory-lock.ts'
 /** Where a server keeps its state files. */
 export interface StateFiles {
   readonly locks: DirectoryLocks
-  /** Maps the configured path of a state file to this server's own. Empty keeps that state in memory. */
+  /** Maps the configured path of a state file to this server's own. Empty keeps that state in memory. The result is final at the start. */
   readonly statePath: (path: string) => string
   /** The files are in production's working folder, which a deploy may replace, and no upstream has a copy. */
   readonly isDisposable?: boolean

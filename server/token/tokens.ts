@@ -10,6 +10,7 @@ import type { Config } from '../config/store.ts'
 import type { LocalNode } from '../control/local-node.ts'
 import type { SharedClock } from '../control/shared-clock.ts'
 import type { WorkerLink } from '../base/worker-link.ts'
+import type { DirectoryLock } from '../storage/directory-lock.ts'
 import type { StateFiles } from '../storage/directory-locks.ts'
 import { RespcastError } from '../base/errors.ts'
 import { andThen } from '../base/eventually.ts'
@@ -97,13 +98,13 @@ export function createTokens(server: TokenHost): Tokens {
       keysRemoved: (_issuer, keyIds) => sessions.keysRemoved(keyIds),
     },
   })
-  const path = server.statePath(config.path('token-log-file'))
-  const auditPath = server.statePath(config.path('token-audit-file'))
-  const locks = server.locks.of([path, auditPath])
+  const path = (): string => server.statePath(config.path('token-log-file'))
+  const auditPath = (): string => server.statePath(config.path('token-audit-file'))
+  const locks = (): DirectoryLock[] => server.locks.of([path(), auditPath()])
   // Not the same as `isHeld`, because `history-save` takes the lock too.
-  let isTaken = locks.length === 0
+  let isTaken = locks().length === 0
   const confirm = async (): Promise<void> => {
-    for (const lock of locks) await lock.confirm()
+    for (const lock of locks()) await lock.confirm()
     isTaken = true
   }
   const terms = config.cached((now) => ({ issuers: issuersOf(now) }))
@@ -119,12 +120,12 @@ export function createTokens(server: TokenHost): Tokens {
     isClockSet: () => clock.isSet,
     isStandalone: config.text('upstream') === '' || !config.boolean('upstream-control'),
     onDurable: (isDurable, error) => {
-      if (isDurable) log.info({ path }, 'revocations are durable again')
-      else log.error({ err: error, path }, 'revocations are in effect but not durable')
+      if (isDurable) log.info({ path: path() }, 'revocations are durable again')
+      else log.error({ err: error, path: path() }, 'revocations are in effect but not durable')
     },
     onUnfinished: ({ offset, bytes }) => {
       log.warn(
-        { path, offset, bytes, directives: ['token-log-file'] },
+        { path: path(), offset, bytes, directives: ['token-log-file'] },
         'truncated token-log-file: its last record was incomplete and never acknowledged',
       )
     },
@@ -174,7 +175,7 @@ export function createTokens(server: TokenHost): Tokens {
     revocations,
   })
   const openFiles = async (mustBeWritable: boolean, readOnly = false): Promise<void> => {
-    const tookOver = locks.some((lock) => lock.tookOver)
+    const tookOver = locks().some((lock) => lock.tookOver)
     await revocations.open(mustBeWritable, readOnly, tookOver)
     sessions.revocation.followKeys()
     if (mustBeWritable) for (const each of [audit, commandLog]) await each.open()
@@ -182,7 +183,7 @@ export function createTokens(server: TokenHost): Tokens {
   const open = async (readOnly: boolean): Promise<void> => {
     // A worker locks its directory even without an issuer, so that a second server on the same `dir` fails at once.
     const mustBeWritable = (authenticator.enabled || server.worker !== undefined) && !readOnly
-    if (mustBeWritable) for (const lock of locks) await lock.take()
+    if (mustBeWritable) for (const lock of locks()) await lock.take()
     isTaken ||= mustBeWritable
     await openFiles(mustBeWritable, readOnly)
     if (revocations.size > 0) log.info({ revocations: revocations.size }, 'revocations loaded')
@@ -191,7 +192,7 @@ export function createTokens(server: TokenHost): Tokens {
   reloadIssuers(server, authenticator, sessions, {
     take: () => {
       if (isTaken) return false
-      for (const lock of locks) lock.takeNow()
+      for (const lock of locks()) lock.takeNow()
       isTaken = true
       return true
     },

@@ -149,7 +149,7 @@ test('what was applied is found again after any number of restarts, and each fil
         const table = new RevocationTable({
           scheduler: testScheduler(),
           clock: new FakeClock(),
-          path,
+          path: () => path,
           nodeNumber: () => 3,
         })
         await table.open(true)

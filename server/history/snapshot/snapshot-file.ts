@@ -35,14 +35,16 @@ export class SnapshotFile {
   /** Set by the save. A later message would be lost without a gap. */
   isFinal = false
   readonly #parts: SnapshotParts
-  readonly #path: string
   /** Set after the load, so that an earlier exit saves no empty history. */
   #lock: DirectoryLock | undefined
 
   constructor(parts: SnapshotParts) {
     this.#parts = parts
     this.log = parts.log
-    this.#path = parts.statePath(parts.config.inDir(SNAPSHOT_NAME))
+  }
+
+  get #path(): string {
+    return this.#parts.statePath(this.#parts.config.inDir(SNAPSHOT_NAME))
   }
 
   /**

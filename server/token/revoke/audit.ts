@@ -49,7 +49,7 @@ export class AuditLog extends AuditFile<AuditEntry> {
 
   constructor(options: AuditOptions, files?: AuditFiles) {
     super(options, isAuditEntry, files)
-    const path = siblingPath(options.path, 'moderation')
+    const path = (): string => siblingPath(options.path(), 'moderation')
     this.#moderation = new AuditFile({ ...options, path, isLazy: true }, isAuditEntry, files)
   }
 

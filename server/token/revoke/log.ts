@@ -97,7 +97,7 @@ interface Waiting {
  * write is the whole log, in a new file.
  */
 export class RevocationLog {
-  readonly #path: string
+  readonly #path: () => string
   readonly #clock: Clock
   readonly #scheduler: Scheduler
   readonly #live: LiveEntries
@@ -118,11 +118,11 @@ export class RevocationLog {
   #compactAtBytes = SMALLEST_COMPACTED_BYTES
 
   /**
-   * @param path Absolute.
+   * @param path Absolute, and final once the log is opened.
    * @param confirm Rejects where another process has taken the log over: then nothing may be written.
    */
   constructor(
-    path: string,
+    path: () => string,
     clock: Clock,
     scheduler: Scheduler,
     live: LiveEntries,
@@ -152,7 +152,7 @@ export class RevocationLog {
    * @throws RespcastError `ERR_DATA_DIR`: it cannot be read, or is damaged.
    */
   async read(take: (entry: LogEntry) => void): Promise<number> {
-    const path = this.#path
+    const path = this.#path()
     let bytes: Buffer
     try {
       bytes = await this.#files.readFile(path)
@@ -184,11 +184,11 @@ export class RevocationLog {
    */
   async prepare(isStale: boolean): Promise<void> {
     try {
-      await removeLeftovers(this.#path, this.#files)
+      await removeLeftovers(this.#path(), this.#files)
       if (isStale || this.#mustRewrite) await this.#rewrite()
       else await this.#openHandle()
     } catch (error) {
-      throw unusable(this.#path, 'written', error)
+      throw unusable(this.#path(), 'written', error)
     }
   }
 
@@ -288,7 +288,7 @@ export class RevocationLog {
     const written = { bytes: 0, entries: 0 }
     // Windows cannot replace a file that is open.
     await this.#closeHandle()
-    await replaceFileLater(this.#path, this.#content(written), this.#files)
+    await replaceFileLater(this.#path(), this.#content(written), this.#files)
     await this.#openHandle()
     this.#bytes = written.bytes
     this.#entries = written.entries
@@ -316,7 +316,7 @@ export class RevocationLog {
 
   async #openHandle(): Promise<FileHandle> {
     await this.#closeHandle()
-    this.#handle = await this.#files.open(this.#path, 'a', SECRET_MODE)
+    this.#handle = await this.#files.open(this.#path(), 'a', SECRET_MODE)
     return this.#handle
   }
 

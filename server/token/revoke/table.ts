@@ -119,7 +119,7 @@ export class RevocationTable {
     readonly scheduler: Scheduler
     readonly terms?: () => readonly IssuerTerms[]
     readonly graceMs?: () => number
-    readonly path?: string
+    readonly path?: () => string
     readonly files?: LogFiles
     readonly onDurable?: LogHooks['onDurable']
     readonly onUnfinished?: LogHooks['onUnfinished']
@@ -130,7 +130,7 @@ export class RevocationTable {
     /** No upstream has a copy of the records. */
     readonly isStandalone?: boolean
   }) {
-    const { clock, terms = () => [], path = '', files, confirm, nodeNumber = () => 0 } = options
+    const { clock, terms = () => [], path, files, confirm, nodeNumber = () => 0 } = options
     const { onDurable = () => {}, onUnfinished = () => {} } = options
     this.#clock = clock
     this.#scheduler = options.scheduler
@@ -146,7 +146,7 @@ export class RevocationTable {
     this.#isStandalone = options.isStandalone ?? false
     this.#idOffset = options.idOffset ?? 0
     this.#isClockSet = options.isClockSet ?? (() => true)
-    if (path !== '') {
+    if (path?.()) {
       const hooks = { onDurable, onUnfinished }
       const live = { entries: () => this.#live(), count: () => this.#liveCountNearly() }
       this.#log = new RevocationLog(path, clock, options.scheduler, live, hooks, files, confirm)

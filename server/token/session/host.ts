@@ -29,7 +29,7 @@ export interface SessionHost {
   readonly audit: AuditLog
   readonly commandLog: CommandLog
   /** Of the folders of revocations. */
-  readonly locks: readonly DirectoryLock[]
+  readonly locks: () => readonly DirectoryLock[]
   /** Settles when the files are no longer being opened for a first issuer that was added at runtime. */
   readonly filesOpened: () => Promise<void>
   /** 0 to 1. */

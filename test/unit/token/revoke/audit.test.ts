@@ -22,7 +22,7 @@ afterEach(async () => {
 })
 
 async function opened(maxBytes = 1_000_000, files?: AuditFiles): Promise<AuditLog> {
-  const log = new AuditLog({ path, clock, maxBytes: () => maxBytes }, files)
+  const log = new AuditLog({ path: () => path, clock, maxBytes: () => maxBytes }, files)
   logs.push(log)
   await log.open()
   return log
@@ -197,7 +197,7 @@ describe('The format version of the audit log', () => {
 
   test('keeps a newer file from being appended to or rotated away', async () => {
     writeFileSync(path, NEWER)
-    const log = new AuditLog({ path, clock, maxBytes: () => 10 })
+    const log = new AuditLog({ path: () => path, clock, maxBytes: () => 10 })
     logs.push(log)
     await expect(log.open()).rejects.toThrow(/format version 2/)
     for (const id of [1, 2]) await expect(log.append(entry(id))).rejects.toThrow(/format version 2/)

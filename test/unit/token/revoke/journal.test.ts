@@ -32,7 +32,7 @@ async function opened(nodeNumber = 7): Promise<RevocationTable> {
   const table = new RevocationTable({
     scheduler: testScheduler(),
     clock: new FakeClock(0),
-    path,
+    path: () => path,
     nodeNumber: () => nodeNumber,
   })
   tables.push(table)

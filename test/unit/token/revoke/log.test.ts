@@ -46,7 +46,7 @@ function newTable(files?: LogFiles): RevocationTable {
   const table = new RevocationTable({
     scheduler: testScheduler(),
     clock,
-    path,
+    path: () => path,
     ...(files ? { files } : {}),
     onDurable: (isDurable) => states.push(isDurable),
     onUnfinished: (tail) => dropped.push(tail),
@@ -277,7 +277,7 @@ describe('The log file', () => {
     const longer = new RevocationTable({
       scheduler: testScheduler(),
       clock,
-      path,
+      path: () => path,
       terms: () => [lasting(60)],
     })
     tables.push(longer)
@@ -324,7 +324,11 @@ describe('The log file', () => {
       after: (delayMs, callback) => clock.after(delayMs, callback),
       every: (periodMs, callback) => clock.every(periodMs, callback),
     }
-    const table = new RevocationTable({ scheduler: testScheduler(slow), clock: slow, path })
+    const table = new RevocationTable({
+      scheduler: testScheduler(slow),
+      clock: slow,
+      path: () => path,
+    })
     tables.push(table)
     await table.open(true)
     const records = Array.from({ length: 40 }, (_, at) => table.add(order(`${at}`), 'admin', 0))
@@ -375,7 +379,7 @@ describe('The log file', () => {
     const table = new RevocationTable({
       scheduler: testScheduler(),
       clock,
-      path,
+      path: () => path,
       confirm: () => (isOurs ? Promise.resolve() : Promise.reject(new Error('taken over'))),
     })
     tables.push(table)
