@@ -1,5 +1,7 @@
 import type { FastifyInstance, FastifyPluginAsync } from 'fastify'
 import { fastifyPlugin } from 'fastify-plugin'
+import { watchForServer } from './embedding/host/fastify-server.ts'
+import { failServer } from './embedding/host/listener.ts'
 import { failStart } from './embedding/host/pm2.ts'
 import { mount } from './embedding/mount.ts'
 import type { EmbedOptions } from './embedding/options.ts'
@@ -44,6 +46,12 @@ export const respcast: FastifyPluginAsync<EmbedOptions> = fastifyPlugin(register
 export default respcast
 
 async function register(app: FastifyInstance, options: EmbedOptions): Promise<void> {
-  const { endRegistration } = await mount(app, options, SLOW_CLOSE).catch(failStart)
-  app.addHook('onReady', async () => endRegistration())
+  const { endRegistration, starter } = await mount(app, options, SLOW_CLOSE).catch(failStart)
+  watchForServer(app, () => starter.noteServer())
+  await starter.attempted().catch(failStart)
+  app.addHook('onReady', async () => {
+    await starter.attempted().catch(failStart)
+    starter.started.catch((error: unknown) => failServer(app.server, error))
+    endRegistration()
+  })
 }

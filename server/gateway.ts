@@ -41,7 +41,7 @@ interface GatewayParts {
   readonly onShutdown?: () => void
   /** A port of 0 is any free port instead of none: for tests and for embedding. */
   readonly anyPort?: boolean
-  /** The application opens the HTTP listeners. */
+  /** The application has the public listener, and calls `openAdmin`. */
   readonly withoutHttp?: boolean
   readonly families?: readonly Family[] | undefined
   /** Sockets that listen already, and take the place of those that directives name. */
@@ -52,6 +52,8 @@ interface GatewayParts {
   readonly worker?: WorkerLink
   /** By default in `dir`. */
   readonly state?: StateFiles
+  /** See `CoreParts`. */
+  readonly isJob?: boolean
 }
 
 /** Addresses of a started gateway. */
@@ -132,6 +134,7 @@ export class Gateway {
       atEndOfTurn,
       worker: parts.worker,
       state: parts.state,
+      isJob: parts.isJob,
       shutdown: parts.onShutdown ?? (() => void this.stop()),
       stopListening: () => this.#stopListening(),
     })
@@ -151,13 +154,13 @@ export class Gateway {
    */
   async start(): Promise<GatewayAddresses> {
     try {
-      if (this.core.config.boolean('opentelemetry')) this.tracing = await loadTracing()
+      await this.loadTracing()
       await this.core.start()
       this.#followTls()
       this.#followMetricsToken()
       await this.#openResp()
-      const http = await this.#openHttp('public')
-      const admin = await this.#openHttp('admin')
+      const http = this.#withoutHttp ? undefined : await this.#openHttp('public')
+      const admin = this.#withoutHttp ? undefined : await this.#openHttp('admin')
       this.core.node.addresses = nodeAddresses(this.core.config, this.#bound)
       this.core.admission.open()
       return { resp: this.#listeners, http, admin }
@@ -165,6 +168,24 @@ export class Gateway {
       await this.stop()
       throw error
     }
+  }
+
+  /** Sets {@link tracing}, for routes that are mounted before the start. @throws RespcastError */
+  async loadTracing(): Promise<void> {
+    if (this.core.config.boolean('opentelemetry')) this.tracing ??= await loadTracing()
+  }
+
+  /** Opens the admin listener of an embedded server that has started. It can be repeated after a failure. @throws RespcastError */
+  async openAdmin(): Promise<void> {
+    let isOpen = false
+    try {
+      await this.#openHttp('admin')
+      isOpen = this.#stopping === undefined
+    } finally {
+      if (!isOpen) this.#bound.admin.length = 0
+      if (!isOpen) await Promise.all(this.#apps.splice(0).map(({ app }) => app.close()))
+    }
+    this.core.node.addresses = nodeAddresses(this.core.config, this.#bound)
   }
 
   /** Stops without a drain, in the order of docs/internals/architecture.md. May be called again, with the same promise. */
@@ -346,12 +367,13 @@ export class Gateway {
     const name = SOCKET_NAMES[listener]
     const { port: directive, bind } = PLACES[name]
     // Workers share the public port, and each has an admin port of its own.
-    const exclusive = listener === 'admin' && this.core.worker !== undefined
+    const exclusive = listener === 'admin'
     const configured = config.integer(directive)
-    const port = exclusive && configured > 0 ? configured + this.core.worker.index : configured
+    const offset = exclusive && configured > 0 ? (this.core.worker?.index ?? 0) : 0
+    const port = configured + offset
     const handedOver = this.#sockets[name]
     if (handedOver.length > 0) return this.#takeHttp(listener, handedOver)
-    if (this.#withoutHttp || (port === 0 && !this.#anyPort)) return undefined
+    if (port === 0 && (this.#withoutHttp || !this.#anyPort)) return undefined
     let bound: number | undefined
     for (const text of config.list(bind).flatMap(eachAddress)) {
       const { host, optional } = bindAddress(text)
@@ -372,7 +394,7 @@ export class Gateway {
         this.#bound[name].push({ host, port: bound })
       } catch (error) {
         if (optional && isAddressMissing(error)) continue
-        throw explainListen(error, directive, hostAndPort(host, port))
+        throw explainListen(error, directive, hostAndPort(host, port), this.#withoutHttp)
       }
     }
     this.#log.debug({ directive, port: bound }, 'HTTP listener open')

@@ -113,7 +113,8 @@ export class Shutdown {
   }
 }
 
-async function waitWhile(condition: () => boolean, limitMs: number): Promise<void> {
+/** Resolves when the condition is false, or after the limit. */
+export async function waitWhile(condition: () => boolean, limitMs: number): Promise<void> {
   for (let waitedMs = 0; waitedMs < limitMs && condition(); waitedMs += POLL_MS)
     await sleep(POLL_MS)
 }

@@ -14,6 +14,7 @@ import { UserTable } from './users.ts'
 interface AclHost {
   readonly clock: Clock
   readonly config: Config
+  readonly isJob?: boolean
   readonly log: Logger
   readonly scheduler: Scheduler
   readonly table: { readonly catalog: CommandCatalog }
@@ -24,14 +25,14 @@ export type Acl = ReturnType<typeof createAcl>
 
 /** The user table, and the places where users are stored and shared. `loadUsers` fills it. */
 export function createAcl(
-  { clock, config, log, scheduler, table: { catalog }, worker }: AclHost,
+  { clock, config, isJob, log, scheduler, table: { catalog }, worker }: AclHost,
   checkRolePattern: RuleOptions['checkRolePattern'],
 ) {
   const users = new UserTable(catalog, config, checkRolePattern)
   config.onChange(['requirepass'], (settings) =>
     users.requirePassword(settings.text('requirepass')),
   )
-  const localConfig = new LocalConfig(config, (worker?.index ?? 0) === 0)
+  const localConfig = new LocalConfig(config, (worker?.index ?? 0) === 0, isJob)
   const aclFile = new AclFile(catalog, users, config, log, clock, scheduler, localConfig, worker)
   const sharedUsers = new SharedUsers(users, config, log, aclFile, localConfig)
   return { aclFile, aclLog: new AclLog(config), localConfig, sharedUsers, users }

@@ -20,6 +20,8 @@ export const ABSENT = '-'
  */
 export class LocalConfig {
   readonly isOwner: boolean
+  /** Its users never become the fleet's, since a job may run any version of the application. */
+  readonly isJob: boolean
   readonly #settings: Settings
   readonly #digests = new WeakMap<User, string>()
   /** Undefined on a server that shares no users. */
@@ -31,7 +33,8 @@ export class LocalConfig {
   #password = ''
 
   /** @param isOwner False for workers other than the first. They would mistake its writes to the ACL file for an operator's edits. */
-  constructor(settings: Settings, isOwner = true) {
+  constructor(settings: Settings, isOwner = true, isJob = false) {
+    this.isJob = isJob
     this.isOwner = isOwner
     this.#settings = settings
   }

@@ -48,6 +48,8 @@ export interface CoreParts {
   readonly worker?: WorkerLink | undefined
   /** By default in `dir`. */
   readonly state?: StateFiles | undefined
+  /** It serves only the calls of its own process, and leaves the fleet's users as they are. */
+  readonly isJob?: boolean | undefined
   /** The declared channels of an embedding application. */
   readonly families?: readonly Family[] | undefined
 }
@@ -79,6 +81,7 @@ export function createEnvironment(parts: CoreParts) {
     random,
     worker,
     families: parts.families,
+    isJob: parts.isJob ?? false,
     counters: new Counters(),
     ...state,
     node: new LocalNode(random, parts.nodeNumber),

@@ -14,6 +14,7 @@ export const ERROR_CODES = {
   ERR_DATA_DIR: 'The data directory cannot be used.',
   ERR_NOT_PUBLISHED: 'A message could not be sent to the upstream, or the reply did not arrive.',
   ERR_NO_POSITION: 'A channel has no history rule, or the history is not available.',
+  ERR_NO_SERVER: 'An embedded server was called in a process that has no HTTP server or upstream.',
   ERR_NOT_AWAITED: 'The promise of a receiver count was used as a value.',
   ERR_NESTED_COMMAND: 'A command completed while another command was executing.',
   ERR_DIR_IN_USE: 'Another server uses the data directory.',
@@ -30,6 +31,7 @@ const CAUSES: Partial<Record<ErrorCode, string>> = {
   ERR_LISTEN: 'CONFIG',
   ERR_DATA_DIR: 'CONFIG',
   ERR_DIR_IN_USE: 'CONFIG',
+  ERR_NO_SERVER: 'CONFIG',
   ERR_NOT_AWAITED: 'BADREQUEST',
 }
 

@@ -91,7 +91,12 @@ export class OutageNotices {
 
   /** Takes the error of an embedding application's publish. Nothing repeats that call, so even a short problem is an outage. */
   publishFailed({ retry, causeCode }: ErrorCause): void {
-    if (retry || causeCode === 'UNKNOWN') this.#failedMs = this.#parts.sharedClock.wallMs()
+    if (retry || causeCode === 'UNKNOWN') this.noteLoss()
+  }
+
+  /** The embedding application may have stored a change that it could not publish. */
+  noteLoss(): void {
+    this.#failedMs = this.#parts.sharedClock.wallMs()
   }
 
   /** It knows of a loss that its peers may never report, should it stop now. */

@@ -99,7 +99,7 @@ function toWord(name: string, item: unknown, mayBeSwitch: boolean): string {
     name,
     `the value is ${shown || String(item)}`,
     item === undefined
-      ? 'Set the variable that it comes from, or remove the option.'
+      ? 'Set the variable that it comes from, or remove the option. If it is in .env, load that first with process.loadEnvFile(): Vite does not put it into process.env.'
       : "Use a string, a number or an array of them, or '' for an empty value.",
   )
 }

@@ -502,7 +502,8 @@ export class RedisStore implements ControlStore {
     if (besideAnother !== undefined) return besideAnother
     return (
       `upstream-create-namespace: the namespace '${this.#options.namespace}' does not exist at the upstream, and this gateway has no stored ` +
-      "state to restore it from. Start a gateway that has stored state, or set 'upstream-create-namespace yes' to start without earlier revocations"
+      "state to restore it from. Start a gateway that has stored state, or set 'upstream-create-namespace yes' to start without earlier revocations. " +
+      'An application that embeds Respcast creates it only once its HTTP server listens'
     )
   }
 

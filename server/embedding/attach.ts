@@ -5,6 +5,7 @@ import { Server as NetServer } from 'node:net'
 import type { AnyChannels, WithChannels } from '../library/channels/types.ts'
 import { RespcastError } from '../base/errors.ts'
 import type { RespcastMethods } from './handle.ts'
+import { failServer } from './host/listener.ts'
 import { failStart } from './host/pm2.ts'
 import { hasUpgradeRouter } from './host/upgrades.ts'
 import type { AttachOptions } from './options.ts'
@@ -61,7 +62,12 @@ export function attach(server: HostServer, options: AttachOptions = {}): Promise
 async function attachTo(server: Server, options: AttachOptions): Promise<AttachedRespcast> {
   checkServer(server)
   checkOptions(options)
-  const { methods, stop } = await runOn(server, options)
+  const { methods, starter, stop } = await runOn(server, options)
+  await starter.attempted().catch(async (error: unknown) => {
+    await stop()
+    throw error
+  })
+  starter.started.catch((error: unknown) => failServer(server, error))
   return { ...methods, close: () => stop() }
 }
 

@@ -45,7 +45,7 @@ export function channelDefaults(options: EmbedOptions, secret = newSecret()): So
         throw new RespcastError(
           'ERR_CONFIG',
           'RESPCAST_JWT_SECRET is not set. With an upstream, all processes need the same secret of at least 32 bytes. ' +
-            `Generate one with: node -p "crypto.randomBytes(32).toString('hex')"`,
+            `Generate one with: node -p "crypto.randomBytes(32).toString('hex')". If it is in .env, load that first with process.loadEnvFile().`,
         )
       }
     }

@@ -1,27 +1,33 @@
 import { Server as TlsServer } from 'node:tls'
 import type { FastifyInstance } from 'fastify'
 import { RespcastError } from '../base/errors.ts'
-import { loadSources } from '../config/load.ts'
+import { loadSources, type LoadedConfig } from '../config/load.ts'
+import { listensOnTcp } from '../config/listeners.ts'
 import { optionStatements } from '../config/options.ts'
 import type { Statement } from '../config/parse.ts'
 import { checkRoutes } from '../config/routes.ts'
-import { defaultSettings } from '../config/settings.ts'
+import { defaultSettings, Settings } from '../config/settings.ts'
 import { Config } from '../config/store.ts'
 import { asksForWorkers } from '../config/workers.ts'
 import { ROUTE_NAMES } from '../http/route-names.ts'
 import { channelDefaults } from './channels.ts'
+import { operatorDefaults } from './operators.ts'
 import type { EmbedOptions } from './options.ts'
 
 /** What the option `testing` overrides, besides the upstream. */
 const TESTING = {
   port: '0',
   'tls-port': '0',
+  'admin-port': '0',
   unixsocket: '',
   'history-save': 'no',
   'acl-autosave': 'no',
   // Test tools often listen on all interfaces. Only loopback clients get in.
   'http-bind': '127.0.0.1',
 }
+
+/** What a process without an HTTP server overrides. It must not decide what a new namespace begins with. */
+const JOB = { 'admin-port': '0', 'acl-autosave': 'no', 'upstream-create-namespace': 'no' }
 
 /** Reads the options, and rejects what an embedded server cannot do. @throws RespcastError `ERR_CONFIG` */
 export function checkedConfigOf(options: EmbedOptions, app: FastifyInstance): Config {
@@ -59,36 +65,49 @@ function checkRouteNames(routes: unknown): void {
   )
 }
 
+/** See {@link loadedConfigOf}. */
+export function configOf(...args: Parameters<typeof loadedConfigOf>): Config {
+  return new Config(loadedConfigOf(...args))
+}
+
+/** The configuration of the gateway that takes a job's calls to the upstream. */
+export function jobConfigOf(options: EmbedOptions): Config {
+  return configOf(options, JOB)
+}
+
+/** Reports whether Redis clients can connect. */
+export function hasRedisPort(config: Settings): boolean {
+  return listensOnTcp(config) || config.text('unixsocket') !== ''
+}
+
 /**
  * @param implied Directives that describe the application's listener. They override the options.
  * @param secret The JWT secret for declared channels, if none is configured. Default: a new one.
  */
-export function configOf(
+export function loadedConfigOf(
   options: EmbedOptions,
   implied: Readonly<Record<string, string>> = {},
   secret?: string,
-): Config {
-  // The plugin has no admin listener.
-  const ofListener = optionStatements({
-    'admin-port': '0',
-    ...(options.testing && TESTING),
-    ...implied,
-  }).map((statement): Statement => ({ ...statement, where: "the application's listener" }))
+): LoadedConfig {
+  const ofListener = optionStatements({ ...(options.testing && TESTING), ...implied }).map(
+    (statement): Statement => ({ ...statement, where: "the application's listener" }),
+  )
+  const ofChannels = channelDefaults(options, secret)
   const loaded = loadSources({
     file: options.file,
     fileWhere: 'option file',
     statements: [...optionStatements(options.directives ?? {}), ...ofListener],
     env: process.env,
     cwd: process.cwd(),
-    defaults: channelDefaults(options, secret),
+    defaults: (...args) => [...(ofChannels?.(...args) ?? []), ...operatorDefaults(...args)],
   })
   const standalone = options.testing
     ? [...defaultSettings()].filter(([name]) => name.startsWith('upstream'))
     : []
-  const config = new Config({ ...loaded, settings: new Map([...loaded.settings, ...standalone]) })
-  if (config.integer('http-port') !== 0) return config
+  const settings = new Map([...loaded.settings, ...standalone])
+  if (new Settings(settings, loaded.cwd).integer('http-port') !== 0) return { ...loaded, settings }
   // `http-port 0` turns off the checks for public listeners, but not the application's listener.
-  return configOf(options, { ...implied, 'http-port': '8080' }, secret)
+  return loadedConfigOf(options, { ...implied, 'http-port': '8080' }, secret)
 }
 
 /** Rejects TLS settings that the application's listener does not fulfill. */

@@ -1,5 +1,4 @@
 import type { Family } from '../library/channels/family.ts'
-import { withChannels } from '../library/channels/payloads.ts'
 import { emitMethod } from '../library/emit.ts'
 import { backendOf } from '../api/methods.ts'
 import { toByteString } from '../base/byte-string.ts'
@@ -11,7 +10,7 @@ import type { Tracing } from '../http/tracing.ts'
 import { positionMethod, publishMethods } from './direct-methods.ts'
 import type { RespcastMethods } from './handle.ts'
 
-/** `app.respcast` of a core. */
+/** The methods of a core, which publish text as it is. */
 export function handleOf(
   core: HttpHost,
   tracing: Tracing | undefined,
@@ -21,12 +20,9 @@ export function handleOf(
   const patterns: string[] = []
   const operations = backendOf(core, log, families)
   const peerLog = new PeerLog(log, core.clock)
-  const report = (error: unknown): void =>
-    peerLog.write('invalidText', () => ({
-      cause: shown(String(error), core.config.boolean('hide-user-data-from-log')),
-    }))
+  const report = lossReportOf(core, log)
   const direct = publishMethods(core, operations, tracing, peerLog)
-  const methods: RespcastMethods = {
+  return {
     ...operations,
     ...direct,
     emit: emitMethod(direct.publish, report),
@@ -40,9 +36,15 @@ export function handleOf(
       core.hooks.add(toByteString(pattern), IN_APPLICATION, hook)
     },
   }
-  if (!families) return methods
-  // The application states the type: see `Register`.
-  return withChannels(methods, families, report) as RespcastMethods
+}
+
+/** Logs the error of a publish that the application does not await. */
+export function lossReportOf(core: HttpHost, log: LineLog): (error: unknown) => void {
+  const peerLog = new PeerLog(log, core.clock)
+  return (error) =>
+    peerLog.write('invalidText', () => ({
+      cause: shown(String(error), core.config.boolean('hide-user-data-from-log')),
+    }))
 }
 
 /** Checks the arguments of `onPublish`. @throws TypeError */

@@ -1,44 +1,48 @@
 import type { FastifyInstance } from 'fastify'
+import { withChannels } from '../library/channels/payloads.ts'
+import { throttled } from '../library/throttled.ts'
 import { savesHistory } from '../config/files.ts'
 import { mountableRoutes } from '../config/routes.ts'
 import type { Config } from '../config/store.ts'
 import { logValueWarnings } from '../config/warnings/value-warnings.ts'
-import type { Timer } from '../base/clock.ts'
 import { RespcastError } from '../base/errors.ts'
-import type { Core } from '../core.ts'
+import { shown, type LineLog, type Logger } from '../base/log.ts'
 import { Gateway } from '../gateway.ts'
-import { publicAddressOf, rejectPublicListener } from './host/listener.ts'
-import { afterCloseHooks } from './host/close-hooks.ts'
-import { emitWarningNow, problemLogOf, visibleLogOf } from './host/log.ts'
-import { HostRequests } from './host/requests.ts'
-import { beforeUnhandledSignal } from './host/signals.ts'
-import { respcastPlugin } from './plugin.ts'
 import { ROUTE_NAMES } from '../http/route-names.ts'
-import type { Logger } from '../base/log.ts'
-import type { StateFiles } from '../storage/directory-locks.ts'
 import { declaredIn, generatedSecretOf } from './channels.ts'
-import { checkedConfigOf, configOf } from './config.ts'
+import { checkedConfigOf, configOf, hasRedisPort, jobConfigOf, loadedConfigOf } from './config.ts'
+import { handleOf, lossReportOf } from './create-handle.ts'
 import { storedSecret, storeSecret } from './generated-secret.ts'
+import { publicAddressOf, rejectPublicListener } from './host/listener.ts'
+import { problemLogOf, visibleLogOf } from './host/log.ts'
+import { HostRequests } from './host/requests.ts'
 import type { EmbedOptions } from './options.ts'
-import { claimStateFiles, noStateFiles } from './state.ts'
-import { warnIfUnreachable } from './unreachable.ts'
-
-/** Before the 10 s after which Docker kills a process. */
-const SLOW_CLOSE_MS = 5_000
-
-const SHARING =
-  'To run several processes of one application, give them the same upstream. In tests, set the option testing: true.'
+import { respcastPlugin } from './plugin.ts'
+import { keepAdminOpen } from './start/admin-listener.ts'
+import { deferredMethods } from './start/deferred-methods.ts'
+import { JobGateway } from './start/job.ts'
+import { Starter } from './start/starter.ts'
+import { noStateFiles, stateFilesOf, type ClaimableState } from './start/state.ts'
+import { saveWith, stopAtSignal, stopWith } from './start/stop.ts'
 
 interface Mounted {
   /** To be called once the application has added its publish hooks. Messages of token sessions wait for that. */
   readonly endRegistration: (isOverdue?: boolean) => void
   readonly gateway: Gateway
-  /** To be called when a borrowed server listens. */
-  readonly noteListening: () => void
+  /** The caller reports the application's server to it. */
+  readonly starter: Starter
+}
+
+interface Parts {
+  readonly config: Config
+  readonly log: Logger
+  /** Takes what the application has to see, also without the option `log`. */
+  readonly visibleLog: LineLog
+  readonly state: ClaimableState
 }
 
 /**
- * Starts a gateway, and adds its routes and `app.respcast` to a Fastify instance.
+ * Creates a gateway, and adds its routes and `app.respcast` to a Fastify instance.
  *
  * @param slowClose Why closing may be slow, and the remedy.
  */
@@ -47,138 +51,95 @@ export async function mount(
   options: EmbedOptions,
   slowClose: string,
 ): Promise<Mounted> {
+  const { prefix, routes = ROUTE_NAMES, signals = true, testing } = options
   const config = checkedConfigOf(options, app)
   const log = options.log ?? problemLogOf(app, config)
-  logValueWarnings(
-    config,
-    options.log ?? visibleLogOf(app),
-    [options.routes ?? ROUTE_NAMES],
-    declaredIn(options),
-  )
-  let state: StateFiles | undefined
-  try {
-    state = options.testing ? noStateFiles(log) : await claimStateFiles(config, log)
-    const tokenLog = state.statePath(config.path('token-log-file'))
-    const generated = tokenLog && generatedSecretOf(config)
-    const stored = generated && storedSecret(tokenLog, log)
-    const parts = { config: stored ? configOf(options, {}, stored) : config, log, state }
-    const mounted = await start(app, options, parts, slowClose)
-    if (generated && !stored) storeSecret(tokenLog, generated, log)
-    return mounted
-  } catch (error) {
-    state?.locks.release()
-    if (!(error instanceof RespcastError && error.code === 'ERR_DIR_IN_USE')) throw error
-    throw new RespcastError(error.code, `${error.message} ${SHARING}`)
-  }
-}
-
-interface Parts {
-  readonly config: Config
-  readonly log: Logger
-  readonly state: StateFiles
-}
-
-async function start(
-  app: FastifyInstance,
-  options: EmbedOptions,
-  parts: Parts,
-  slowClose: string,
-): Promise<Mounted> {
-  const { prefix, routes = ROUTE_NAMES } = options
-  const { config } = parts
-  const gateway: Gateway = gatewayFor(app, parts, options, () => started)
+  const visibleLog = options.log ?? visibleLogOf(app)
+  logValueWarnings(config, visibleLog, [routes], declaredIn(options))
+  const state = testing ? noStateFiles(log) : stateFilesOf(config, log)
+  const parts = { config, log, visibleLog, state }
+  const gateway = gatewayFor(app, parts, options, () => starter.stop())
   if (options.log === undefined) {
     gateway.core.hooks.logTo(visibleLogOf(app))
     gateway.core.snapshot.log = visibleLogOf(app)
   }
   // The RESP port opens before the application can call `onPublish`.
   const endRegistration = gateway.core.hooks.beginRegistration()
-  const started = gateway.start()
-  if (savesHistory(config))
-    saveWith(app, gateway, started, { slowClose, signals: options.signals ?? true })
-  await started
-  stopWith(app, gateway)
+  await gateway.loadTracing()
+  const starter: Starter = decorate(app, gateway, parts, options)
   const { core, keepAlive, tracing } = gateway
-  try {
-    await app.register(respcastPlugin, {
-      core,
-      keepAlive,
-      tracing,
-      families: declaredIn(options),
-      warningLog: options.log ?? visibleLogOf(app),
-      routes: mountableRoutes(config, routes),
-      ...(prefix && { prefix }),
-    })
-  } catch (error) {
-    await gateway.stop()
-    throw error
-  }
-  const endWatch = options.testing
-    ? undefined
-    : warnIfUnreachable(app, core, options.log ?? visibleLogOf(app, emitWarningNow))
-  app.addHook('onListen', async () => announcePublisher(core))
-  const noteListening = (): void => {
-    endWatch?.()
-    announcePublisher(core)
-  }
-  return { endRegistration, gateway, noteListening }
-}
-
-/** Makes the other gateways report an outage if this process dies. A script never listens, and may well exit without closing. */
-function announcePublisher({ node, control }: Core): void {
-  node.isPublisher = true
-  // The first request may come before the next heartbeat.
-  void control.sync()
-}
-
-/** Closes the pages with the application's listener, and the rest after its requests and close hooks, which may still publish. */
-function stopWith(app: FastifyInstance, gateway: Gateway): void {
+  await app.register(respcastPlugin, {
+    core,
+    keepAlive,
+    tracing,
+    starter,
+    routes: mountableRoutes(config, routes),
+    ...(prefix && { prefix }),
+  })
   const requests = new HostRequests(app.server)
-  // Fastify then destroys all HTTP connections directly after `preClose`.
-  const isForced = app.initialConfig.forceCloseConnections === true
-  const hasOwnRequests = (): boolean => {
-    const waiting = [...gateway.core.clients.all()].filter(
-      ({ origin: { transport, listener }, blocked }) =>
-        transport === 'sse' || (transport === 'api' && listener === 'public' && blocked),
-    )
-    return requests.count > waiting.length
-  }
-  app.addHook('preClose', async () => {
-    requests.isClosing = true
-    const closed = gateway.shutdown.closePages(() => !isForced && hasOwnRequests())
-    // Otherwise the listener waits for the pages, and later hooks can end the application's own streams meanwhile.
-    if (isForced) await closed
-  })
-  afterCloseHooks(app, () => {
-    requests.stop()
-    return gateway.stop()
-  })
+  stopWith(app, gateway, starter, requests)
+  if (savesHistory(config)) saveWith(app, gateway, starter, slowClose)
+  if (signals && (savesHistory(config) || config.text('upstream') !== ''))
+    stopAtSignal(app, gateway, starter, requests)
+  if (app.server.listening) starter.noteServer()
+  // These have clients without an HTTP server.
+  if (testing || options.anyPort || hasRedisPort(config)) starter.start()
+  return { endRegistration, gateway, starter }
 }
 
-/** Saves history in an application that ends without finishing `close()`: by a signal, a failed start or `process.exit()`. */
-function saveWith(
+/** Adds `app.respcast`. @returns What its calls go through. */
+function decorate(
   app: FastifyInstance,
   gateway: Gateway,
-  started: Promise<unknown>,
-  { slowClose, signals }: { readonly slowClose: string; readonly signals: boolean },
-): void {
-  const { clock, snapshot } = gateway.core
-  const onExit = (): void => snapshot.saveAtExit()
-  process.once('exit', onExit)
-  const endSignals = signals
-    ? beforeUnhandledSignal(() => started.then(() => gateway.stop()))
-    : undefined
-  let warning: Timer | undefined
-  app.addHook('preClose', async () => {
-    warning = clock.after(SLOW_CLOSE_MS, () => {
-      snapshot.log.warn({ waitedMs: SLOW_CLOSE_MS }, `history: not saved yet, because ${slowClose}`)
-    })
+  parts: Parts,
+  options: EmbedOptions,
+): Starter {
+  const { config, visibleLog } = parts
+  const families = declaredIn(options)
+  const methods = handleOf(gateway.core, gateway.tracing, visibleLog, families)
+  const starter = new Starter({
+    gateway,
+    methods,
+    log: visibleLog,
+    start: () => startWithState(gateway, parts, options),
+    job: config.text('upstream') === '' ? undefined : jobGatewayOf(parts, options),
   })
-  afterCloseHooks(app, async () => {
-    warning?.cancel()
-    await gateway.stop()
-    process.off('exit', onExit)
-    endSignals?.()
+  const report = throttled((text, cause) => {
+    const isHidden = gateway.core.config.boolean('hide-user-data-from-log')
+    visibleLog.warn({ cause: shown(String(cause), isHidden) }, text)
+  })
+  const deferred = deferredMethods(methods, starter, report)
+  const reportLoss = lossReportOf(gateway.core, visibleLog)
+  // The application states the type: see `Register`.
+  const typed = families ? withChannels(deferred, families, reportLoss) : deferred
+  app.decorate('respcast', typed as typeof deferred)
+  return starter
+}
+
+async function startWithState(
+  gateway: Gateway,
+  { config, log, visibleLog, state }: Parts,
+  options: EmbedOptions,
+): Promise<void> {
+  await state.claim()
+  const tokenLog = state.statePath(config.path('token-log-file'))
+  const generated = tokenLog && generatedSecretOf(config)
+  // Before the start, which creates the token log.
+  const stored = generated && storedSecret(tokenLog, log)
+  await gateway.start()
+  if (stored) gateway.core.config.reload(loadedConfigOf(options, {}, stored))
+  else if (generated) storeSecret(tokenLog, generated, log)
+  await keepAdminOpen(gateway, visibleLog)
+}
+
+function jobGatewayOf({ log, visibleLog }: Parts, options: EmbedOptions): JobGateway {
+  return new JobGateway(async () => {
+    const config = jobConfigOf(options)
+    const state = noStateFiles(log)
+    const gateway = new Gateway({ config, log, state, withoutHttp: true, isJob: true })
+    await gateway.start()
+    const methods = handleOf(gateway.core, gateway.tracing, visibleLog, declaredIn(options))
+    return { gateway, methods }
   })
 }
 
@@ -191,7 +152,7 @@ function gatewayFor(
   app: FastifyInstance,
   { config, log, state }: Parts,
   options: EmbedOptions,
-  started: () => Promise<unknown>,
+  stop: () => Promise<void>,
 ): Gateway {
   const anyPort = Boolean(options.anyPort) && !options.testing
   const parts = { log, state, anyPort, withoutHttp: true, families: declaredIn(options) }
@@ -210,9 +171,7 @@ function gatewayFor(
     const endCheck = rejectPublicListener(app.server, async (address) => {
       const error = publicListenerError(address, unsafe)
       options.log?.error(error.message)
-      // A start that is still running would open the RESP port after the stop.
-      await Promise.allSettled([started()])
-      await gateway.stop()
+      await stop()
       return error
     })
     app.addHook('onClose', async () => endCheck())

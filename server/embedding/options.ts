@@ -13,7 +13,7 @@ export interface EmbedOptions {
   /**
    * Directives by name, secrets included. A value is a string, a number, a boolean or an array of words; a repeated directive
    * (`user`, `history`) also takes an array of lines. `undefined` is rejected. The HTTP listener is the
-   * application's own, and there is no admin listener. On a public interface the configuration must meet the same requirements
+   * application's own, and `admin-port` is 0 by default. On a public interface the configuration must meet the same requirements
    * as for a standalone process (allowed origins, a password for the default user); otherwise `app.listen()` fails.
    */
   readonly directives?: Readonly<Record<string, DirectiveValue>>
@@ -25,7 +25,7 @@ export interface EmbedOptions {
   readonly prefix?: string
   /** The routes to mount; all by default. */
   readonly routes?: readonly RespcastRoute[]
-  /** With `history-save`, a signal that the application does not handle first saves the history. `false` adds no signal listener. */
+  /** A signal that the application does not handle first stops Respcast in order. `false` adds no signal listener. */
   readonly signals?: boolean | undefined
   /** For tests: it writes no file, opens no port, ignores `upstream` and admits only loopback clients, whatever the directives say. */
   readonly testing?: boolean | undefined

@@ -13,6 +13,7 @@ import { configOf } from './config.ts'
 import { divertRequests } from './divert.ts'
 import { mount } from './mount.ts'
 import type { AttachOptions } from './options.ts'
+import type { Starter } from './start/starter.ts'
 
 /** The application's routes are unknown, so only a prefix keeps clear of its `/events` or `/api`. */
 export const DEFAULT_PREFIX = '/respcast'
@@ -32,14 +33,15 @@ const OPTION_NAMES = Object.keys({
 const SLOW_CLOSE =
   "server.close() waits for the application's connections. End your own streams and WebSockets, or call respcast.close()"
 
-/** A Respcast that has started. */
+/** A Respcast that is mounted. Its `starter` knows whether it runs. */
 export interface Running {
   readonly methods: RespcastMethods
   readonly gateway: Gateway
+  readonly starter: Starter
   readonly stop: Stop
 }
 
-/** Starts Respcast on a server, before or after it listens. @throws RespcastError The server is then left as it was. */
+/** Mounts Respcast on a server, before or after it listens. @throws RespcastError The server is then left as it was. */
 export async function runOn(server: Server, options: AttachOptions): Promise<Running> {
   const config = configOf(options)
   const app = borrow(server, config, options)
@@ -47,7 +49,7 @@ export async function runOn(server: Server, options: AttachOptions): Promise<Run
   divertRequests(app)
   const started = start()
   const settled = started.then(
-    ({ shutdown }) => shutdown,
+    ({ gateway }) => gateway.shutdown,
     () => undefined,
   )
   const stop: Stop = options.testing
@@ -56,31 +58,32 @@ export async function runOn(server: Server, options: AttachOptions): Promise<Run
         log.error({ reason: String(error) }, 'failed to stop'),
       )
 
-  async function start(): Promise<Gateway> {
+  async function start(): Promise<Pick<Running, 'gateway' | 'starter'>> {
     // `listen(port, host)` binds a tick later. With the address known, an unsafe configuration fails here and not in an event.
     await sleep(0)
     const { prefix = DEFAULT_PREFIX } = options
     if (!options.testing) await replaceViteInstance(config.path('dir'), { server, close: stop })
-    const { endRegistration, gateway, noteListening } = await mount(
+    const { endRegistration, gateway, starter } = await mount(
       app,
       { ...options, prefix },
       SLOW_CLOSE,
     )
     const onListening = (): void => {
-      noteListening()
+      starter.noteServer()
       // Deferred, so that the code after `await attach()` or in the callback of `listen` has added its hooks.
-      void sleep(0).then(() => endRegistration(true))
+      void Promise.allSettled([starter.attempted()])
+        .then(() => sleep(0))
+        .then(() => endRegistration(true))
     }
     app.addHook('preClose', async () => void server.off('listening', onListening))
     await app.ready()
     if (server.listening) onListening()
     else server.once('listening', onListening)
-    return gateway
+    return { gateway, starter }
   }
 
   try {
-    const gateway = await started
-    return { methods: app.respcast as RespcastMethods, gateway, stop }
+    return { ...(await started), methods: app.respcast as RespcastMethods, stop }
   } catch (error) {
     await stop()
     throw error

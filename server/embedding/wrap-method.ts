@@ -5,7 +5,7 @@ type Method = (...args: unknown[]) => unknown
 /** Wraps a method of one server. @returns A function that undoes this, and keeps any wrapper that was added later. */
 export function wrapMethod(
   server: Server,
-  name: 'emit' | 'close',
+  name: 'emit' | 'close' | 'closeIdleConnections',
   wrapper: (original: Method, args: unknown[]) => unknown,
 ): () => void {
   const own = Object.getOwnPropertyDescriptor(server, name)

@@ -30,6 +30,13 @@ const STALL_TIMEOUT_MS = 10_000
 const CHECKING_INTERVAL_MS = 1_000
 const MAX_BODY_BYTES = 65_536
 
+const ownServers = new WeakSet<object>()
+
+/** Reports whether {@link createHttpServer} has made a server, and not an embedding application. */
+export function isOwnServer(server: object): boolean {
+  return ownServers.has(server)
+}
+
 /**
  * Makes an HTTP server with this project's limits and headers, and no routes.
  *
@@ -78,6 +85,7 @@ export function createHttpServer(
       ? fastify({ ...options, https: { ...http, ...tls, handshakeTimeout: HANDSHAKE_TIMEOUT_MS } })
       : fastify({ ...options, http })
   ) as FastifyInstance
+  ownServers.add(app.server)
   limitPipelines(app.server)
   if (tls) {
     guardPeers(app.server, core.config, tls.auth)

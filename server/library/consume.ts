@@ -1,7 +1,6 @@
 import { fullJitter } from '../../shared/base/backoff.ts'
 import { BackendError, badArgument } from '../../shared/operations/error.ts'
 import type { KeptMessage } from '../../shared/operations/message.ts'
-import type { OperationMethods } from '../../shared/operations/methods.ts'
 import type { ResultOf } from '../../shared/operations/table.ts'
 import { comparePositions, parsePosition } from '../../shared/protocol/position.ts'
 import { checkOptions, isRecord } from './checks.ts'
@@ -41,8 +40,14 @@ export type ConsumeMethod = (
 
 type Positions = Map<string, string>
 
+/** The form of `read` that a loop calls. */
+export type LoopRead = (
+  channels: Record<string, string>,
+  options: typeof PAGE & { readonly waitMs: number; readonly signal: AbortSignal },
+) => Promise<ResultOf<'read'>>
+
 interface ConsumeParts {
-  readonly read: OperationMethods['read']
+  readonly read: LoopRead
   /** The default of `onError`. */
   readonly log: (error: BackendError) => void
   /** Reports whether the server has stopped for good, which ends the loop without an error. */

@@ -4,7 +4,7 @@ import { unknownPosition, type Snapshot } from '../../shared/protocol/snapshot.t
 import { wallMs } from '../../shared/base/clock.ts'
 
 /** A page is waiting, and can render without a position. */
-const TIMEOUT_MS = 1000
+export const SNAPSHOT_TIMEOUT_MS = 1000
 
 /** Takes a channel's position and then loads its state, so that no message falls between the two. It also works during an outage. */
 export type SnapshotMethod = <Value>(
@@ -21,7 +21,7 @@ export function snapshotMethod(
   return async (channel, load, options) => {
     if (typeof load !== 'function')
       throw badArgument('load', 'must be a function, so that it runs after the position is taken')
-    const from = await position(channel, { timeoutMs: TIMEOUT_MS, ...options }).catch(
+    const from = await position(channel, { timeoutMs: SNAPSHOT_TIMEOUT_MS, ...options }).catch(
       (error: unknown) => {
         if (!(error instanceof BackendError && error.retry)) throw error
         log(error)

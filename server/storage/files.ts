@@ -3,6 +3,7 @@ import {
   closeSync,
   fsync,
   fsyncSync,
+  mkdirSync,
   openSync,
   readFileSync,
   renameSync,
@@ -203,4 +204,9 @@ export async function writeWhole(file: FileHandle, content: Buffer): Promise<voi
 export function isDiskFull(error: unknown): boolean {
   const code = (error as NodeJS.ErrnoException | undefined)?.code
   return code === 'ENOSPC' || code === 'EDQUOT'
+}
+
+/** Creates a folder and its parents, for this user alone. */
+export function createFolder(folder: string): void {
+  mkdirSync(folder, { recursive: true, mode: 0o700 })
 }

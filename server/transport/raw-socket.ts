@@ -20,9 +20,11 @@
  * @fastify/websocket does, and {@link changeServerOptions} writes `options` of a ws server. Both are in the published types.
  *
  * {@link serverOf} reads `server` of an accepted socket. Fallback: `embed` finds a server at its next request that is no upgrade.
+ * {@link activeServers} calls `process._getActiveHandles`. Fallback: `embed` finds a server when its current request has ended.
+ * {@link isReferenced} reads `_unref`. Fallback: `embed` takes a metrics exporter's server for the application's.
  */
 import { ServerResponse, type IncomingMessage } from 'node:http'
-import { Socket } from 'node:net'
+import { Server, Socket } from 'node:net'
 import type { Writable } from 'node:stream'
 import { TLSSocket } from 'node:tls'
 import type { ServerOptions, WebSocket, WebSocketServer } from 'ws'
@@ -92,6 +94,19 @@ export function ignoreRequests(socket: Socket & HttpSocket): void {
 /** Returns the server that has accepted a socket. */
 export function serverOf(socket: Socket & { server?: unknown }): unknown {
   return socket.server
+}
+
+/** Lists the servers that keep the process alive, or whose connections do. A cluster worker has only the connections. */
+export function activeServers(): Server[] {
+  const runtime: NodeJS.Process & { _getActiveHandles?(): object[] } = process
+  return (runtime._getActiveHandles?.() ?? [])
+    .map((handle) => (handle instanceof Socket ? serverOf(handle) : handle))
+    .filter((each) => each instanceof Server)
+}
+
+/** Reports whether a server keeps the process alive while it listens. */
+export function isReferenced(server: Server & { readonly _unref?: boolean }): boolean {
+  return server._unref !== true
 }
 
 /** Returns the response that is being written to a socket of an HTTP server. */

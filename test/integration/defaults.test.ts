@@ -1,6 +1,5 @@
 // A directive has one default. A way to start adds only the facts of its host. The development profile is exempt.
 import { readFileSync } from 'node:fs'
-import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { parseEnv } from 'node:util'
 import { fastify } from 'fastify'
@@ -10,7 +9,7 @@ import { loadConfig } from '../../server/config/load.ts'
 import { Config } from '../../server/config/store.ts'
 import plugin, { attach, embed } from '../../server/embed.ts'
 import { defineChannels } from '../../server/library/index.ts'
-import { workingFolder } from '../support/application/attached.ts'
+import { listeningServer, workingFolder } from '../support/application/attached.ts'
 import { folderWith } from '../support/folder.ts'
 import { commandHere, ROOT } from '../support/process.ts'
 
@@ -65,12 +64,12 @@ async function ofPlatform(env) {
 }
 
 const WAYS = {
-  attach: () => ofEmbedded(() => attach(createServer(), { channels })),
-  embed: () => ofEmbedded(() => embed({ channels })),
+  attach: () => ofEmbedded(async () => attach(await listeningServer(), { channels })),
+  embed: () => ofEmbedded(async () => embed({ channels, server: await listeningServer() })),
   'the plugin': () =>
     ofEmbedded(async () => {
       const app = fastify()
-      await app.register(plugin, { channels }).ready()
+      await app.register(plugin, { channels }).listen({ port: 0, host: '127.0.0.1' })
       return { publish: app.respcast.publish, close: () => app.close() }
     }),
   async init() {

@@ -178,7 +178,9 @@ describe('the plugin', () => {
     open.onEnd(() => warn.mockRestore())
     const directives = hostDirectives()
     appendFileSync(join(directives['dir']!, 'history.snapshot'), 'damaged')
-    await embedIn(hostApplication(), { directives: { ...directives, 'history-save': true } })
+    const app = hostApplication()
+    await embedIn(app, { directives: { ...directives, 'history-save': true } })
+    await app.listen({ port: 0, host: '127.0.0.1' })
     expect(warn.mock.calls[0]?.[0]).toContain('cannot load the snapshot')
   })
 

@@ -167,6 +167,7 @@ describe('http-tls in an embedded server', () => {
 
   test('is accepted if the application serves HTTPS', async () => {
     const app = await embed(TLS, httpsApp())
+    await app.listen({ port: 0, host: '127.0.0.1' })
     expect(await app.respcast.publish('news', 'hello')).toBe(0)
   })
 
@@ -369,7 +370,9 @@ test.each([
 test('app.respcast rejects a lone surrogate, and warns in case the promise is ignored', async () => {
   const warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
   onTestFinished(() => warn.mockRestore())
-  const handle = (await embed({ history: '*' })).respcast
+  const app = await embed({ history: '*' })
+  await app.listen({ port: 0, host: '127.0.0.1' })
+  const handle = app.respcast
   for (const send of ['publish', 'spublish'] as const) {
     // An unhandled rejection would fail the run.
     void handle[send]('a', '\ud83d')

@@ -51,7 +51,7 @@ export class Deploy {
     this.#isDefaultOpen = users.some(
       (user) => user.name === 'default' && user.enabled && user.noPassword,
     )
-    const hasUsers = users.length > Number(this.#isDefaultOpen)
+    const hasUsers = !config.isJob && users.length > Number(this.#isDefaultOpen)
     this.digest = hasUsers ? digestOf([...this.#rules].join('\n')) : NO_USERS
   }
 

@@ -33,8 +33,9 @@ export function loginOf(
     const bytes = readPasswordFile(source, resolve(process.cwd(), passwordFile))
     return { username, password: fromByteString(bytes), source }
   }
-  const admin = isAdmin ? exported('admin', 'RESPCAST_ADMIN_PASSWORD') : undefined
-  return admin ?? exported(username, 'RESPCAST_PASSWORD')
+  const admin = exported('admin', 'RESPCAST_ADMIN_PASSWORD')
+  const backend = exported(username, 'RESPCAST_PASSWORD')
+  return isAdmin ? (admin ?? backend) : (backend ?? admin)
 }
 
 /** The error for a login that {@link loginOf} did not find. */

@@ -69,10 +69,12 @@ export function isLocal({ hostname }: URL): boolean {
 function isOwnServer(text: string, invocation: Invocation): boolean {
   if (!URL.canParse(text)) return false
   const url = new URL(text)
-  if (!isLocal(url) || /\/admin(\/ws)?\/*$/.test(url.pathname)) return false
+  if (!isLocal(url) || /\/(admin|respcast)(\/ws)?\/*$/.test(url.pathname)) return false
   if (/^(redis|valkey)s?:$/.test(url.protocol)) return true
   // These are the variables of `--platform`, which has no RESP port.
   if (process.env['RESPCAST_CHANNELS']) return false
+  // That is the login of an embedded server's admin listener.
+  if (process.env['RESPCAST_ADMIN_PASSWORD'] && !process.env['RESPCAST_USERNAME']) return false
   const { config } = localConfiguration(invocation, () => {})
   const port = Number(url.port || (/^(http|ws)s:$/.test(url.protocol) ? 443 : 80))
   const hasResp = config.integer('port') !== 0 || config.integer('tls-port') !== 0

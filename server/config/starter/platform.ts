@@ -3,6 +3,7 @@ import type { Statement } from '../parse.ts'
 import type { Settings } from '../settings.ts'
 import { Defaults } from './defaults.ts'
 import { CEILING, starterUsers } from './users.ts'
+import type { Variables } from './variables.ts'
 
 /** These passwords can be tried from the internet. */
 const MIN_PASSWORD_BYTES = 16
@@ -55,8 +56,7 @@ export function platformStatements(
 
   if (given.text('aclfile') !== '') return statements
   const isOpen = (user = ''): boolean => given.lines('user').every(([name]) => name !== user)
-  const password = (user: string): string =>
-    `>${variables.secret(passwordVariableOf(user), '', MIN_PASSWORD_BYTES)}`
+  const password = (user: string): string => passwordRuleOf(user, variables)
   const admin = env[passwordVariableOf('admin')] ? password('admin') : undefined
   const backend = isOpen('backend') ? password('backend') : ''
   const channels = isOpen('backend') || isOpen(CEILING) ? variables.channels() : []
@@ -64,6 +64,11 @@ export function platformStatements(
     if (isOpen(words[0])) defaults.add('user', words)
   if (admin) defaults.set({ 'http-admin-users': 'admin' })
   return statements
+}
+
+/** The ACL rule that sets the password of `admin` or `backend` from its variable. */
+export function passwordRuleOf(user: string, variables: Variables): string {
+  return `>${variables.secret(passwordVariableOf(user), '', MIN_PASSWORD_BYTES)}`
 }
 
 /** Names the variable with the password of `admin` or `backend`. */

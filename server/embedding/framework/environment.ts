@@ -18,6 +18,11 @@ export function isDevelopment(): boolean {
   return process.env['NODE_ENV'] === 'development'
 }
 
+/** React Router's build renders its static pages through a server of its own. */
+export function isBuild(): boolean {
+  return process.env['IS_RR_BUILD_REQUEST'] === 'yes'
+}
+
 /** @throws RespcastError `ERR_CONFIG` on a platform where pages would never share a process with the code that publishes. */
 export function checkPlatform(): void {
   // The platforms' tools copy their variables to a developer's machine.

@@ -1,122 +1,105 @@
 import type { Server } from 'node:http'
-import type { AddressInfo } from 'node:net'
 import type { PublishHook } from '../../../shared/protocol/hook/publish-hook.ts'
-import type { Warn } from '../../library/channels/decide.ts'
 import type { Family } from '../../library/channels/family.ts'
 import { stoppedError } from '../../api/in-process.ts'
-import { checkHookPattern } from '../../config/warnings/rule-warnings.ts'
-import { configOf } from '../config.ts'
-import { EXPECTS_PROXY } from '../expected-proxy.ts'
+import { systemClock, type Timer } from '../../base/clock.ts'
 import { publicAddressOf } from '../host/listener.ts'
 import type { EmbeddedOptions } from '../options.ts'
-import { DEFAULT_PREFIX } from '../run-on.ts'
-import { isDevelopment } from './environment.ts'
+import type { Running } from '../run-on.ts'
+import { retryDelayMs, unavailableError } from '../start/unavailable.ts'
+import { answerUnavailable, type RequestEvent } from './adopt.ts'
+import { Declaration } from './declaration.ts'
 import { takeOver } from './handover.ts'
-import { Instance, type Declaration, type Started } from './instance.ts'
-import { reporterOf } from './problems.ts'
-import {
-  adopt,
-  answerUnavailable,
-  isAvailable,
-  watchServers,
-  type RequestEvent,
-} from './servers.ts'
+import { Instance } from './instance.ts'
+import { Servers, type Closing } from './servers.ts'
 
-const REPLACED =
-  'embed() was called again, which replaces the earlier channels and hooks. Call it in one module, and import the result'
+type State =
+  /** The next use starts an instance. */
+  | { readonly name: 'idle' }
+  | { readonly name: 'active'; readonly instance: Instance }
+  /** The last server is closing. The instance admits no more pages, and serves calls until that has drained. */
+  | { readonly name: 'closing'; readonly instance: Instance }
+  /** Every use fails at once, until `retry` makes it idle. */
+  | { readonly name: 'failed'; readonly error: unknown; readonly retry: Timer }
+  /** A newer thread has taken over. It is final. */
+  | { readonly name: 'retired' }
 
-interface Declared extends Declaration {
-  readonly options: EmbeddedOptions
-  readonly families: readonly Family[]
-  readonly templates: string
-  /** With its final slash. */
-  readonly prefix: string
-  readonly report: Warn
-}
+const IDLE = { name: 'idle' } as const
 
 /**
- * The embedded Respcast of a process, across edits and servers. It starts at its first use: a call, or a request below the prefix. It
- * stops when the last server closes or `embed` is called again, and starts again at the next use.
+ * The embedded Respcast of a process, across edits and servers. Its first use creates an instance: a call, or a request below the
+ * prefix. That stops when the last server closes or `embed` is called again.
  */
 export class Host {
-  #declared!: Declared
-  #instance: Instance | undefined
-  /** The one before it, which may still be stopping. */
+  readonly servers: Servers
+  #declaration!: Declaration
+  #state: State = IDLE
+  /** The last instance that was stopped. It may still be stopping. */
   #previous: Instance | undefined
-  /** Resolves when every earlier instance has stopped. */
-  #stopped: Promise<unknown> = Promise.resolve()
-  /** With those that are closing. Each has the function that releases it. */
-  readonly #servers = new Map<Server, () => void>()
+  /** The failed starts since the last successful one. */
+  #failures = 0
+  #calls = 0
   /** The loops of `consume` that wait for a server. */
   readonly #waiting = new Set<() => void>()
-  #calls = 0
-  /** The last server has closed, so a later call must not keep the process alive. */
-  #hasClosed = false
-  /** A newer thread has taken over. */
-  #isRetired = false
 
   constructor() {
-    watchServers((server) => this.#adopt(server))
+    this.servers = new Servers({
+      named: () => this.#declaration.options.server as Server | number | undefined,
+      prefix: () => this.#declaration.prefix,
+      onServer: (server) => this.#onServer(server),
+      serve: (...request) => this.#serve(...request),
+      onClose: (closing) => this.#onClose(closing),
+    })
   }
 
   /** The latest call of `embed`. */
   get declaration(): Declaration {
-    return this.#declared
+    return this.#declaration
   }
 
-  get isRunning(): boolean {
-    return this.#instance?.running !== undefined
+  get instance(): Instance | undefined {
+    return 'instance' in this.#state ? this.#state.instance : undefined
   }
 
   /** Puts a call of `embed` in effect. */
-  declare(given: EmbeddedOptions, families: readonly Family[]): void {
-    const before = this.#declared as Declared | undefined
-    const templates = families.map(({ template }) => template).join(' ')
-    this.#declared = {
-      options: { ...given, [EXPECTS_PROXY]: isDevelopment() } as EmbeddedOptions,
-      families,
-      templates,
-      prefix: (given.prefix ?? DEFAULT_PREFIX).replace(/\/?$/, '/'),
-      hooks: new Map(),
-      report: reporterOf(given.log, () => this.#instance?.hidesUserData === true),
-    }
-    const isLoss = before && (before.templates !== templates || before.hooks.size > 0)
-    if (isLoss && !isDevelopment() && !given.testing) this.report(REPLACED)
-    void this.stop()
-    this.#hasClosed = false
+  declare(options: EmbeddedOptions, families: readonly Family[]): void {
+    const before = this.#declaration as Declaration | undefined
+    this.#declaration = new Declaration(options, families, () => this.instance?.hidesUserData)
+    if (before) this.#declaration.reportLossOf(before)
+    this.#failures = 0
+    this.#enter(IDLE)
     this.#wake()
-    for (const server of this.#servers.keys()) if (!this.#wants(server)) this.#release(server)
-    const named = given.server as Server | number | undefined
-    if (typeof named === 'object' && isAvailable(named)) this.#adopt(named)
-    else this.#startUnlessLazy()
+    this.servers.review()
+    this.#startUnlessLazy()
   }
 
-  /** Adds a hook to the declaration. In development, an edit may replace it. @throws RespcastError It could never run. */
+  /** @throws RespcastError The hook could never run. */
   addHook(pattern: string, hook: PublishHook): void {
-    const { hooks, families } = this.#declared
-    if (!(hooks.has(pattern) && isDevelopment())) {
-      checkHookPattern(pattern, [...hooks.keys()], families)
-      this.#instance?.addHook(pattern)
-    }
-    hooks.set(pattern, hook)
+    this.#declaration.addHook(pattern, hook, () => this.instance?.addHook(pattern))
   }
 
-  /** Runs a call once Respcast has started. Calls keep their order. */
-  async call<Result>(run: (running: Started) => Result | Promise<Result>): Promise<Result> {
+  /** Runs a call once Respcast is mounted. Calls keep their order. */
+  async call<Result>(run: (running: Running) => Result | Promise<Result>): Promise<Result> {
     this.#calls++
     try {
+      this.servers.search()
       // A stop waits for the hooks, so their own calls cannot wait for the next start.
       const instance = this.#previous?.runsHooks ? this.#previous : this.#use()
-      return await run(await instance.started)
+      const running = await instance.mounted.catch((error: unknown) => {
+        throw unavailableError(error)
+      })
+      return await run(running)
     } finally {
-      if (--this.#calls === 0 && this.#hasClosed) void this.stop()
+      // A call after the shutdown must not keep the process alive.
+      if (--this.#calls === 0 && this.servers.phase === 'closed') void this.stop()
     }
   }
 
-  /** Resolves when the process has a server or a running Respcast, when `embed` is called again, or at the signal. A build has neither. */
-  whenServing(signal: AbortSignal | undefined): Promise<void> {
+  /** Resolves when the process has a server or uses Respcast, when `embed` is called again, or at the signal. A build does neither. */
+  whenUsed(signal: AbortSignal | undefined): Promise<void> {
+    this.servers.search()
     return new Promise((resolve) => {
-      if (this.#instance || this.#servers.size > 0 || signal?.aborted) return resolve()
+      if (this.instance || this.servers.isListening || signal?.aborted) return resolve()
       this.#waiting.add(resolve)
       signal?.addEventListener('abort', () => resolve(), { once: true })
     })
@@ -124,134 +107,104 @@ export class Host {
 
   /** Stops Respcast until its next use. */
   async stop(): Promise<void> {
-    const instance = this.#instance
-    this.#instance = undefined
-    if (instance) {
-      this.#previous = instance
-      const stopped = this.#reported(instance.stop()).then(() => {
-        if (this.#previous === instance) this.#previous = undefined
-      })
-      this.#stopped = this.#stopped.then(() => stopped)
-    }
-    await this.#stopped
+    this.#enter(IDLE)
+    await this.#previous?.stopped
   }
 
-  /** Logs a problem, unless it has been logged recently. */
-  report(text: string, cause?: unknown): void {
-    this.#declared.report(text, cause)
+  /** The only place where the state changes. It ends what the next state does not keep. */
+  #enter(next: State): void {
+    const [state, instance] = [this.#state, this.instance]
+    if (state.name === 'retired') return
+    this.#state = next
+    if (state.name === 'failed') state.retry.cancel()
+    if (!instance || instance === this.instance) return
+    this.#previous = instance
+    instance.stop()
   }
 
   #use(): Instance {
-    if (this.#isRetired) throw stoppedError()
-    if (this.#instance) return this.#instance
-    const instance = (this.#instance = new Instance(this.#declared, this.#servers, this.#stopped))
-    instance.started.then(
-      // After a shutdown, the warning for a job that never listens would be wrong.
-      () => this.#hasClosed && instance.group.emit('listening'),
-      (error: unknown) => {
-        if (this.#instance === instance) this.#instance = undefined
-        // A call that is not awaited, or a page, has no other way to learn the cause.
-        this.report('Respcast cannot start', error)
-      },
-    )
+    const state = this.#state
+    if ('instance' in state) return state.instance
+    if (state.name === 'retired') throw stoppedError()
+    if (state.name === 'failed') throw unavailableError(state.error)
+    const instance: Instance = new Instance(this.#declaration, this.servers, this.#previous, {
+      hasFailedBefore: this.#failures > 0,
+      onRunning: () => (this.#failures = 0),
+      onFailure: (error) => this.instance === instance && this.#fail(error),
+    })
+    this.#enter({ name: 'active', instance })
     this.#wake()
     return instance
   }
 
-  /** Redis clients publish without any use in this process. Reading the configuration also reports its mistakes at the start. */
+  #fail(error: unknown): void {
+    // A call that is not awaited, or a page, has no other way to learn the cause.
+    this.#declaration.report('Respcast cannot start', error)
+    const retry = systemClock.after(retryDelayMs(this.#failures++), () => {
+      this.#enter(IDLE)
+      this.#startUnlessLazy()
+    })
+    this.#enter({ name: 'failed', error, retry })
+  }
+
   #startUnlessLazy(): void {
-    if (this.#instance || this.#isRetired || !this.#isListening) return
+    if (this.#state.name !== 'idle' || !this.servers.isListening) return
     try {
-      const config = configOf(this.#declared.options)
-      const hasPort = config.integer('port') > 0 || config.integer('tls-port') > 0
-      const { anyPort } = this.#declared.options
-      if (hasPort || anyPort || config.text('unixsocket') || config.text('upstream')) this.#use()
+      if (this.#declaration.hasOtherClients()) this.#use()
     } catch (error) {
-      this.report('Respcast cannot start', error)
+      this.#fail(error)
     }
   }
 
-  get #isListening(): boolean {
-    return [...this.#servers.keys()].some((server) => server.listening)
-  }
-
-  #wants(server: Server): boolean {
-    const { server: named = server } = this.#declared.options
-    return named === server || named === (server.address() as AddressInfo | null)?.port
-  }
-
-  #adopt(server: Server): void {
-    if (!this.#wants(server)) return
-    let hasPages = false
-    const release = adopt(server, {
-      claims: ({ url = '' }) => url.startsWith(this.#declared.prefix),
-      serve: (event, pass) => {
-        hasPages = true
-        this.#serve(server, event, pass)
-      },
-      onClose: (drained) => this.#onClose(server, hasPages, drained),
-    })
-    this.#servers.set(server, release)
-    this.#hasClosed = false
-    takeOver(() => {
-      this.#isRetired = true
-      void this.stop()
-    })
-    this.#instance?.group.emit('listening')
-    if (publicAddressOf(server)) void this.#restartIfUnsafe()
+  #onServer(server: Server | undefined): void {
+    takeOver(() => this.#enter({ name: 'retired' }))
+    this.instance?.group.emit('listening')
+    if (server && publicAddressOf(server)) void this.#restartIfUnsafe()
     this.#startUnlessLazy()
     this.#wake()
   }
 
-  /** One that started without a public server was checked only for loopback. Its restart fails with the reason. */
+  /** One that was mounted without a public server was checked only for loopback. Its restart fails with the reason. */
   async #restartIfUnsafe(): Promise<void> {
-    const instance = this.#instance
-    const running = await instance?.started.catch(() => undefined)
+    const { instance } = this
+    const running = await instance?.mounted.catch(() => undefined)
     const isUnsafe = running?.gateway.core.config.source('http-bind').kind === 'default'
-    if (!isUnsafe || this.#instance !== instance) return
-    void this.stop()
+    if (!isUnsafe || this.instance !== instance) return
+    this.#enter(IDLE)
     this.#use()
-  }
-
-  #release(server: Server): void {
-    this.#servers.get(server)?.()
-    this.#servers.delete(server)
   }
 
   #serve(server: Server, event: RequestEvent, pass: () => void): void {
     // A server listens again before the last one has drained.
-    if (this.#instance?.isClosing && server.listening) void this.stop()
-    const instance = this.#instance
+    if (this.#state.name === 'closing' && server.listening) this.#enter(IDLE)
+    const { name } = this.#state
     // A new page would keep a closing server open. An instance that closes with it rejects those itself.
-    if (this.#isRetired || !(server.listening || instance?.isClosing))
-      return answerUnavailable(event)
-    const [name, ...args] = event
-    if (instance?.running) {
-      if (!instance.group.emit(name, ...args)) pass()
+    const isOpen =
+      name === 'closing' || (server.listening && name !== 'failed' && name !== 'retired')
+    if (!isOpen) return answerUnavailable(event)
+    const instance = this.#use()
+    if (instance.running) {
+      const [kind, ...args] = event
+      if (!instance.group.emit(kind, ...args)) pass()
       return
     }
-    this.#use().started.then(
+    instance.mounted.then(
       () => this.#serve(server, event, pass),
       () => answerUnavailable(event),
     )
   }
 
-  async #onClose(server: Server, hasPages: boolean, drained: Promise<void>): Promise<void> {
-    const hasOthers = [...this.#servers.keys()].some((other) => other !== server && other.listening)
-    const stays = hasOthers || this.#declared.options.testing
-    const instance = this.#instance
-    if (instance && !stays) void this.#reported(instance.stop(drained))
-    else if (instance && hasPages) void instance.disconnectPages()
+  async #onClose({ hasPages, isLast, drained }: Closing): Promise<void> {
+    const { instance } = this
+    const stays = !isLast || this.#declaration.options.testing
+    if (instance && !stays) {
+      this.#enter({ name: 'closing', instance })
+      instance.stop(drained)
+    } else if (instance && hasPages) void instance.disconnectPages()
     await drained
-    if (!server.listening) this.#release(server)
     if (stays) return
-    this.#hasClosed = !this.#isListening
-    if (this.#hasClosed || this.#instance?.isClosing) await this.stop()
+    if (this.servers.phase === 'closed' || this.#state.name === 'closing') await this.stop()
     this.#startUnlessLazy()
-  }
-
-  #reported(stopping: Promise<void>): Promise<void> {
-    return stopping.catch((error: unknown) => this.report('failed to stop', error))
   }
 
   #wake(): void {

@@ -1,45 +1,37 @@
-import type { PublishHook } from '../../../shared/protocol/hook/publish-hook.ts'
-import { formatPosition } from '../../../shared/protocol/position.ts'
-import type { Stop } from '../close.ts'
-import { ServerGroup } from '../host/server-group.ts'
-import type { AttachOptions } from '../options.ts'
+import { ServerGroup, type GroupMembers } from '../host/server-group.ts'
 import { runOn, type Running } from '../run-on.ts'
+import type { Declaration } from './declaration.ts'
 import { checkPlatform } from './environment.ts'
-import { afterPrevious } from './handover.ts'
 
-/** One call of `embed`. */
-export interface Declaration {
-  readonly options: AttachOptions
-  /** By pattern. An edit may replace a function while Respcast runs. */
-  readonly hooks: Map<string, PublishHook>
+interface StartListener {
+  /** Calls were rejected since the last instance ran, and may have announced changes. */
+  readonly hasFailedBefore: boolean
+  onRunning(): void
+  onFailure(error: unknown): void
 }
 
-/** An instance that has started. */
-export interface Started extends Running {
-  /** The position before its first message. Unknown with an upstream. */
-  readonly firstPosition: string | undefined
-}
-
-/** One life of an embedded Respcast, from its start to its stop. */
+/** One life of an embedded Respcast, from its mounting to its stop. */
 export class Instance {
   /** The server that it runs on. */
   readonly group: ServerGroup
-  readonly started: Promise<Started>
-  /** Set once `started` has resolved. */
-  running: Started | undefined
-  /** It admits no more pages, and serves calls until it has stopped. */
-  isClosing = false
+  readonly mounted: Promise<Running>
+  /** Set once `mounted` has resolved. */
+  running: Running | undefined
+  /** Resolves when the last call of `stop` has finished. */
+  stopped: Promise<void> = Promise.resolve()
   readonly #declaration: Declaration
 
-  /** @param previous Resolves when the instance before this one has released the folder. */
+  /** @param previous It has to release the folder first. */
   constructor(
     declaration: Declaration,
-    servers: ServerGroup['members'],
-    previous: Promise<unknown>,
+    servers: GroupMembers,
+    previous: Instance | undefined,
+    listener: StartListener,
   ) {
     this.#declaration = declaration
     this.group = new ServerGroup(servers)
-    this.started = this.#start(previous)
+    this.mounted = this.#mount(previous?.stopped)
+    this.#watch(listener).catch((error: unknown) => listener.onFailure(error))
   }
 
   get runsHooks(): boolean {
@@ -50,14 +42,11 @@ export class Instance {
     return this.running?.gateway.core.config.boolean('hide-user-data-from-log') === true
   }
 
-  async #start(previous: Promise<unknown>): Promise<Started> {
+  async #mount(previous: Promise<void> | undefined): Promise<Running> {
     await previous
     const { options, hooks } = this.#declaration
     if (!options.testing) checkPlatform()
-    const parts = await afterPrevious(() => runOn(this.group, options))
-    const { config, history } = parts.gateway.core
-    const firstPosition = config.text('upstream') ? undefined : formatPosition(history.head)
-    const running = (this.running = { ...parts, firstPosition })
+    const running = (this.running = await runOn(this.group, options))
     try {
       // Before the next timer, when pages' messages begin to pass.
       for (const pattern of hooks.keys()) this.addHook(pattern)
@@ -67,6 +56,13 @@ export class Instance {
       throw error
     }
     return running
+  }
+
+  async #watch(listener: StartListener): Promise<void> {
+    const { gateway, starter } = await this.mounted
+    await starter.started
+    if (listener.hasFailedBefore) gateway.core.outageNotices.noteLoss()
+    listener.onRunning()
   }
 
   /** Applies a hook of the declaration. Before the start, that happens by itself. @throws RespcastError A `publish-hook` line shadows it. */
@@ -81,10 +77,12 @@ export class Instance {
   }
 
   /** Without `drained`, it does not wait for the application's requests: they may be waiting for the next instance. */
-  readonly stop: Stop = async (drained) => {
-    this.isClosing = true
-    const running = await this.started.catch(() => undefined)
-    if (!drained) void running?.gateway.shutdown.closePages(() => false)
-    await running?.stop(drained)
+  stop(drained?: Promise<void>): void {
+    const stopping = async (): Promise<void> => {
+      const running = await this.mounted.catch(() => undefined)
+      if (!drained) void running?.gateway.shutdown.closePages(() => false)
+      await running?.stop(drained)
+    }
+    this.stopped = stopping().catch((error) => this.#declaration.report('failed to stop', error))
   }
 }

@@ -1,14 +1,11 @@
-// The result of `embed`. Each method starts Respcast if it is not running, and then calls the method of `attach`.
+// The result of `embed`. Each method mounts Respcast if necessary, and then calls the method of `attach`.
 
-import { bytesIn } from '../../../shared/base/bytes.ts'
 import { boundTo } from '../../../shared/base/options.ts'
-import { reportUnawaited } from '../../../shared/base/unawaited.ts'
-import { OPERATION_NAMES } from '../../../shared/operations/table.ts'
+import type { Warn } from '../../library/channels/decide.ts'
 import type { Family } from '../../library/channels/family.ts'
 import { withChannels } from '../../library/channels/payloads.ts'
 import type { ChannelRoute, ChannelRouteOptions } from '../../library/channels/types.ts'
-import { consumeMethod, type ConsumeMethod } from '../../library/consume.ts'
-import { emitMethod } from '../../library/emit.ts'
+import { consumeMethod, type ConsumeMethod, type LoopRead } from '../../library/consume.ts'
 import type { HookFunction } from '../../library/hook-call.ts'
 import { checkHookArguments, type HookOptions } from '../../library/hook.ts'
 import { handlerOf, type Handler } from '../../library/http/handler.ts'
@@ -18,8 +15,15 @@ import { checkRouteOptions } from '../../library/token-route/route.ts'
 import { stoppedError } from '../../api/in-process.ts'
 import { checkOnPublish } from '../create-handle.ts'
 import type { RespcastMethods } from '../handle.ts'
+import type { Running } from '../run-on.ts'
+import {
+  forwardedCalls,
+  readForLoop,
+  snapshotWithoutPosition,
+  temporaryError,
+} from '../start/deferred-methods.ts'
+import { UNAVAILABLE } from '../start/unavailable.ts'
 import type { Host } from './host.ts'
-import type { Started } from './instance.ts'
 
 /** Options of `tokenRoute` with `embed`. */
 export interface EmbeddedRouteOptions<Incoming, Context = unknown> extends Omit<
@@ -41,74 +45,63 @@ export interface EmbeddedMethods {
   close(this: void): Promise<void>
 }
 
-const ASYNC_METHODS = [
-  ...OPERATION_NAMES,
-  ...(['spublish', 'publishBatch', 'token', 'snapshot'] as const),
-]
-
 /** Builds the result of `embed`. */
 export function methodsOf(host: Host, families: readonly Family[]): object {
-  const report = (error: unknown): void => host.report('a message was not published', error)
-  const forward =
-    (name: (typeof ASYNC_METHODS)[number]) =>
-    (...given: unknown[]) => {
-      const args = given.map((each) => copyOf(each))
-      const result = host.call(({ methods }): unknown =>
-        Reflect.apply(rawOf(methods)[name], undefined, args),
-      )
-      // Applications often do not await these.
-      return name === 'publish' || name === 'spublish' ? reportUnawaited(result, report) : result
-    }
-  const operations = Object.fromEntries(
-    ASYNC_METHODS.map((name) => [name, forward(name)]),
-  ) as unknown as RespcastMethods
+  const report: Warn = (text, cause) => host.declaration.report(text, cause)
+  const calls = forwardedCalls(
+    (name, args) =>
+      host.call(({ methods }): unknown => Reflect.apply(rawOf(methods)[name], undefined, args)),
+    report,
+  )
   const raw = {
-    ...operations,
+    ...calls,
     ...handlersOf(host, families, ({ methods }) => rawOf(methods)),
-    emit: emitMethod(operations.publish, report),
+    snapshot: snapshotOn(host),
     consume: consumeOn(host),
   }
   return {
     // Payloads are validated and encoded at the call, since the caller may change them while Respcast starts.
-    ...withChannels(raw, families, report),
+    ...withChannels(raw, families, (error) => report('a message was not published', error)),
     ...handlersOf(host, families, ({ methods }) => methods),
     raw,
     close: () => host.stop(),
   }
 }
 
-/** Copies the arrays, plain objects and bytes in an argument. No operation nests them deeper. */
-function copyOf(value: unknown, depth = 5): unknown {
-  if (typeof value !== 'object' || value === null || depth === 0) return value
-  const bytes = bytesIn(value)
-  if (bytes) return Buffer.from(bytes)
-  if (Array.isArray(value)) return value.map((item) => copyOf(item, depth - 1))
-  if (Object.getPrototypeOf(value) !== Object.prototype) return value
-  return Object.fromEntries(
-    Object.entries(value).map(([key, item]) => [key, copyOf(item, depth - 1)]),
-  )
+/** Only a test's Respcast starts for it, since that writes nothing. */
+function snapshotOn(host: Host): RespcastMethods['snapshot'] {
+  return async (...args) => {
+    const isUsed = host.instance !== undefined || host.declaration.options.testing
+    const running = isUsed && (await host.call((each) => each).catch(() => undefined))
+    return (running ? running.methods.snapshot : snapshotWithoutPosition)(...args)
+  }
 }
 
 /** The methods that check their arguments and return at once. */
 function handlersOf(
   host: Host,
   families: readonly Family[],
-  select: (running: Started) => RespcastMethods,
+  select: (running: Running) => RespcastMethods,
 ): Pick<RespcastMethods, 'tokenRoute' | 'hook' | 'onPublish'> {
   const tokenRoute = (options: EmbeddedRouteOptions<unknown>): Handler<unknown> => {
     checkRouteOptions(options, families)
     noteArrivals()
     return handlerOf({
-      answer: (incoming, [context]) =>
-        host.call((running) => {
-          const withContext = {
-            user: (request: unknown) => options.user(request, context),
-            grants: boundTo(options, options.grants),
-            concurrency: options.concurrency,
-          }
+      answer(incoming, [context]) {
+        const withContext = {
+          user: (request: unknown) => options.user(request, context),
+          grants: boundTo(options, options.grants),
+          concurrency: options.concurrency,
+        }
+        host.servers.prove()
+        let hasStarted = false
+        const answer = host.call((running) => {
+          hasStarted = true
           return select(running).tokenRoute(withContext as never)(incoming as Request)
-        }),
-      report: (error) => host.report('the token route failed', error),
+        })
+        return answer.catch((error: unknown) => (hasStarted ? Promise.reject(error) : UNAVAILABLE))
+      },
+      report: (error) => host.declaration.report('the token route failed', error),
     })
   }
   const hook = (
@@ -120,7 +113,7 @@ function handlersOf(
       needsRawBody: true,
       answer: (incoming) =>
         host.call((running) => select(running).hook(decide, options)(incoming as Request)),
-      report: (error) => host.report('publish hook failed', error),
+      report: (error) => host.declaration.report('publish hook failed', error),
     })
   }
   const onPublish: RespcastMethods['onPublish'] = (pattern, decide) => {
@@ -134,28 +127,24 @@ function handlersOf(
 function consumeOn(host: Host): ConsumeMethod {
   return (...args) => {
     const { declaration } = host
-    let source: Started | undefined
-    const isClosed = (): boolean =>
-      source ? source.gateway.core.admission.closing : host.declaration !== declaration
-    const read = async (
-      channels: Record<string, string>,
-      options: { signal?: AbortSignal },
-    ): Promise<unknown> => {
-      if (source) return source.methods.read(channels, options)
-      const isEarly = !host.isRunning
-      await host.whenServing(options.signal)
-      if (isClosed() || options.signal?.aborted) throw stoppedError()
-      source = await host.call((running) => running)
-      // The call that starts Respcast may publish before this read.
-      const now = (isEarly && source.firstPosition) || '$'
-      const starts = Object.entries(channels).map(
-        ([name, from]) => [name, from === '$' ? now : from] as const,
-      )
-      return source.methods.read(Object.fromEntries(starts), options)
+    let source: Running | undefined
+    const isClosed = (): boolean => source?.starter.isClosed || host.declaration !== declaration
+    const read: LoopRead = async (channels, options) => {
+      const isEarly = host.instance?.running?.starter.isDirect !== true
+      if (source === undefined || !source.starter.isDirect) {
+        await host.whenUsed(options.signal)
+        if (isClosed() || options.signal.aborted) throw stoppedError()
+        source = await host
+          .call((running): Running => running)
+          .catch((error: unknown): never => {
+            throw temporaryError(String(error))
+          })
+      }
+      return readForLoop(source.starter, isEarly, channels, options)
     }
     return consumeMethod({
-      read: read as RespcastMethods['read'],
-      log: (error) => host.report('consume will retry', error),
+      read,
+      log: (error) => host.declaration.report('consume will retry', error),
       isClosed,
     })(...args)
   }

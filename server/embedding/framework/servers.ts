@@ -1,96 +1,131 @@
-// Finds the HTTP servers of the process, and takes the requests below a prefix from them.
+import type { Server } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { atEndOfTurn } from '../../base/clock.ts'
+import { isReferenced } from '../../transport/raw-socket.ts'
+import type { GroupMembers } from '../host/server-group.ts'
+import { adopt, isAvailable, openServers, watchServers, type RequestEvent } from './adopt.ts'
+import { isBuild } from './environment.ts'
 
-import { subscribe } from 'node:diagnostics_channel'
-import type { IncomingMessage, Server, ServerResponse } from 'node:http'
-import type { Socket } from 'node:net'
-import { serverOf } from '../../transport/raw-socket.ts'
-import { onServerClose } from '../close.ts'
-import { REQUEST_EVENTS } from '../divert.ts'
-import { BOUND } from '../host/listener.ts'
-import { hasUpgradeRouter, UpgradeRouter } from '../host/upgrades.ts'
-import { wrapMethod } from '../wrap-method.ts'
-
-/**
- * A framework may load the module before it listens, or in the middle of a request. Only the connection announces an upgrade, once
- * a server has an `upgrade` listener.
- */
-const SIGNS_OF_LIFE = [
-  BOUND,
-  'net.server.socket',
-  'http.server.request.start',
-  'http.server.response.finish',
-]
-
-const CONNECTION_EVENTS = ['connection', 'secureConnection']
-
-/** The arguments of a server's event about a request. */
-export type RequestEvent =
-  | [event: 'request' | 'checkContinue', request: IncomingMessage, response: ServerResponse]
-  | [event: 'upgrade', request: IncomingMessage, socket: Socket, head: Buffer]
-
-/** The owner of the adopted servers. */
-export interface Adopter {
-  /** Reports whether a request is below the prefix. */
-  claims(request: IncomingMessage): boolean
-  /** Serves such a request, now or later. @param pass Leaves it to the application. */
-  serve(event: RequestEvent, pass: () => void): void
-  /** The application has called `close`. It must not reject. */
-  onClose(drained: Promise<void>): Promise<void>
+/** The owner of {@link Servers}. */
+interface ServersHost {
+  /** The option `server`. */
+  named(): Server | number | undefined
+  /** With its final slash. */
+  prefix(): string
+  /** The application has a further server. */
+  onServer(server: Server | undefined): void
+  serve(server: Server, event: RequestEvent, pass: () => void): void
+  onClose(closing: Closing): Promise<void>
 }
 
-/** Reports each listening HTTP server that has no Respcast yet, whenever it shows a sign of life. */
-export function watchServers(onServer: (server: Server) => void): void {
-  const onMessage = (message: unknown): void => {
-    const { server, socket } = message as { server?: Server; socket: Socket }
-    const found = server ?? (serverOf(socket) as Server | undefined)
-    if (found && isAvailable(found)) onServer(found)
+/** A server whose `close` has been called. */
+export interface Closing {
+  readonly hasPages: boolean
+  /** No other server of the application listens. */
+  readonly isLast: boolean
+  /** Resolves when its last connection has ended. */
+  readonly drained: Promise<void>
+}
+
+interface Member {
+  readonly release: () => void
+  /** It has had a request below the prefix. */
+  hasPages: boolean
+}
+
+/** The HTTP servers of a process. It adopts all that `embed` may use, and tells the application's own from those of tools. */
+export class Servers implements GroupMembers {
+  /** With those that are closing. */
+  readonly members = new Map<Server, Member>()
+  /** `closed` from when the last server has drained until there is another. */
+  phase: 'none' | 'open' | 'closed' = 'none'
+  readonly #host: ServersHost
+
+  constructor(host: ServersHost) {
+    this.#host = host
+    watchServers((server) => this.#adopt(server))
   }
-  for (const name of SIGNS_OF_LIFE) subscribe(name, onMessage)
-}
 
-/** By its listener, because `node:http2` does not export the class of its servers, which Vite uses for HTTPS. */
-export function isAvailable(server: Server): boolean {
-  return !hasUpgradeRouter(server) && server.listening && server.listenerCount('request') > 0
-}
-
-/** Passes a server's requests and its `close` to their owner. @returns A function that leaves the server as it was. */
-export function adopt(server: Server, owner: Adopter): () => void {
-  const upgrades = new UpgradeRouter(
-    server,
-    (request, response) => server.emit('request', request, response),
-    (request) => owner.claims(request),
-  )
-  const unwrapEmit = wrapMethod(server, 'emit', (emit, args) => {
-    const event = args as RequestEvent
-    if (!REQUEST_EVENTS.has(event[0]) || !owner.claims(event[1])) return emit(...args)
-    // Node.js has removed its own error listener, and the upgrade may have to wait.
-    if (event[0] === 'upgrade') event[2].on('error', () => event[2].destroy())
-    owner.serve(event, () => emit(...args))
-    return true
-  })
-  const sockets = new Set<Socket>()
-  const onConnection = (socket: Socket): void => {
-    sockets.add(socket.once('close', () => sockets.delete(socket)))
+  get hasServed(): boolean {
+    return this.phase !== 'none'
   }
-  for (const event of CONNECTION_EVENTS) server.on(event, onConnection)
-  const unwrapClose = onServerClose(server, (drained) => {
-    // Browsers open spare connections. Node.js would wait for them, and the application has no server on which to end them.
-    for (const socket of sockets) if (socket.bytesRead === 0) socket.destroy()
-    return owner.onClose(drained)
-  })
-  return () => {
-    for (const event of CONNECTION_EVENTS) server.off(event, onConnection)
-    unwrapClose()
-    unwrapEmit()
-    upgrades.close()
-  }
-}
 
-/** Answers a request while Respcast cannot start. The cause is in the log, since it may name paths. */
-export function answerUnavailable(event: RequestEvent): void {
-  if (event[0] !== 'upgrade') return void event[2].writeHead(503, { 'retry-after': '2' }).end()
-  const [, , socket] = event
-  socket.end('HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\n\r\n', () =>
-    socket.destroy(),
-  )
+  get isListening(): boolean {
+    return this.members.keys().some((server) => server.listening && this.#isOwn(server))
+  }
+
+  /** Applies a new call of `embed`. */
+  review(): void {
+    if (this.phase === 'closed') this.phase = 'open'
+    for (const server of this.members.keys()) if (!this.#wants(server)) this.#release(server)
+    const named = this.#host.named()
+    if (typeof named === 'object' && isAvailable(named)) this.#adopt(named)
+  }
+
+  /** Finds a server that has shown no sign of life since `embed` was called, as when its current request has loaded the module. */
+  search(): void {
+    if (this.hasServed) return
+    for (const server of openServers()) this.#adopt(server)
+    for (const server of this.members.keys()) this.#count(server)
+  }
+
+  /** Takes other proof of a server, such as a request to the token route. */
+  prove(): void {
+    this.search()
+    if (this.hasServed) return
+    this.phase = 'open'
+    this.#host.onServer(undefined)
+  }
+
+  #wants(server: Server): boolean {
+    const named = this.#host.named() ?? server
+    return named === server || named === (server.address() as AddressInfo | null)?.port
+  }
+
+  /** A metrics exporter's server is unreferenced, and a build may render its pages through one. */
+  #isOwn(server: Server): boolean {
+    if (this.members.get(server)?.hasPages) return true
+    return !isBuild() && (this.#host.named() !== undefined || isReferenced(server))
+  }
+
+  #adopt(server: Server): void {
+    if (!this.#wants(server)) return
+    const release = adopt(server, {
+      claims: ({ url = '' }) => url.startsWith(this.#host.prefix()),
+      serve: (event, pass) => {
+        const isFirst = !member.hasPages
+        member.hasPages = true
+        if (isFirst) this.#count(server)
+        this.#host.serve(server, event, pass)
+      },
+      onClose: (drained) => this.#onClose(server, member, drained),
+    })
+    const member = { release, hasPages: false }
+    this.members.set(server, member)
+    // `unref` may follow `listen`.
+    if (this.phase === 'closed') this.#count(server)
+    else atEndOfTurn(() => this.#count(server))
+  }
+
+  #count(server: Server): void {
+    if (!this.members.has(server) || !server.listening || !this.#isOwn(server)) return
+    this.phase = 'open'
+    this.#host.onServer(server)
+  }
+
+  async #onClose(server: Server, { hasPages }: Member, connections: Promise<void>): Promise<void> {
+    const others = this.members.keys().filter((other) => other !== server)
+    const hasOthers = others.some((other) => other.listening && this.#isOwn(other))
+    const isLast = this.hasServed && this.#isOwn(server) && !hasOthers
+    const drained = connections.then(() => {
+      if (!server.listening) this.#release(server)
+      if (isLast && !this.isListening) this.phase = 'closed'
+    })
+    await this.#host.onClose({ hasPages, isLast, drained })
+  }
+
+  #release(server: Server): void {
+    this.members.get(server)?.release()
+    this.members.delete(server)
+  }
 }

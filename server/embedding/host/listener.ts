@@ -14,6 +14,11 @@ export function publicAddressOf(server: Server): string | undefined {
   return hostAndPort(address.address, address.port)
 }
 
+/** Reports a start that fails after `listen()` as the server's own failure, which ends a process that does not handle it. */
+export function failServer(server: Server, error: unknown): void {
+  process.nextTick(() => server.emit('error', error))
+}
+
 /**
  * Makes `listen()` of an embedding application fail if it binds a public interface. The socket is closed before it accepts a
  * connection, and the server emits `error` instead of `listening`, as it does for a port that is in use.

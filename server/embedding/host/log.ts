@@ -36,21 +36,15 @@ interface Line extends Record<string, unknown> {
 }
 
 /** Returns the application's logger. Fastify has none by default, and problems then become process warnings. */
-export function visibleLogOf(app: FastifyInstance, warn = emitWarning): PlainLog & LineLog {
-  return app.log.level ? app.log : { debug: () => {}, info: () => {}, warn, error: warn }
+export function visibleLogOf(app: FastifyInstance): PlainLog & LineLog {
+  return app.log.level
+    ? app.log
+    : { debug: () => {}, info: () => {}, warn: emitWarning, error: emitWarning }
 }
 
 /** Reports a problem as a process warning. */
 export function emitWarning(fields: object, text: string): void {
   process.emitWarning(text, { type: WARNING, detail: JSON.stringify(fields) })
-}
-
-/** Emits a process warning even during `exit`. `process.emitWarning` waits for a tick that never comes then. */
-export function emitWarningNow(fields: object, text: string): void {
-  process.emit(
-    'warning',
-    Object.assign(new Error(text), { name: WARNING, detail: JSON.stringify(fields) }),
-  )
 }
 
 /** A log for the server that passes each problem on to the application once, with the options for the directives in its fields. */

@@ -1,4 +1,8 @@
 import { constants } from 'node:os'
+import { sleep } from '../../base/clock.ts'
+
+/** The application expects the signal to end it, so a stop that hangs must not prevent that. */
+const STOP_MS = 4_500
 
 const IS_WINDOWS = process.platform === 'win32'
 
@@ -45,7 +49,8 @@ function onSignal(signal: NodeJS.Signals): void {
   if (process.listenerCount(signal) > 1) return void process.off(signal, onSignal)
   if (isEnding) return
   isEnding = true
-  void Promise.allSettled(Array.from(stops, (stop) => stop())).then(() => {
+  const stopped = Promise.allSettled(Array.from(stops, (stop) => stop()))
+  void Promise.race([stopped, sleep(STOP_MS)]).then(() => {
     stopListening()
     // Windows cannot raise a signal.
     if (!IS_WINDOWS) process.kill(process.pid, signal)

@@ -2,7 +2,7 @@
 // they may also be those of another server in this working folder, or be needed after a rollback.
 
 import { copyFileSync, existsSync, rmSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { systemClock } from '../../base/clock.ts'
 import { RespcastError } from '../../base/errors.ts'
 import type { Logger } from '../../base/log.ts'
@@ -10,6 +10,7 @@ import { savesHistory } from '../../config/files.ts'
 import type { Settings } from '../../config/settings.ts'
 import { TOKENS } from '../../config/tables/tokens.ts'
 import { SNAPSHOT_NAME } from '../../history/snapshot/snapshot-file.ts'
+import { createFolder } from '../../storage/files.ts'
 import { beginningAt } from '../../token/revoke/beginning.ts'
 import { forgetSecret } from '../generated-secret.ts'
 import { auditFilesOf } from './folders.ts'
@@ -26,6 +27,7 @@ export function takeOverState(config: Settings, folders: readonly string[], log:
   const from = folders.find((folder) => existsSync(logIn(folder)))
   if (from === undefined || tokenLog === '' || existsSync(tokenLog)) return
   try {
+    for (const path of [tokenLog, config.inDir(SNAPSHOT_NAME)]) createFolder(dirname(path))
     const audits = auditFilesOf(join(from, TOKENS['token-audit-file'].default))
     for (const [at, path] of auditFilesOf(config.path('token-audit-file')).entries())
       copyIfNew(audits[at] as string, path)

@@ -41,11 +41,16 @@ export interface Endpoint {
   readonly needsRawBody?: boolean
 }
 
-/** Makes the handler of an endpoint. With Node.js' response as its second argument, it writes to that, and returns nothing. */
+/** Makes the handler of an endpoint. With Node.js' response or Fastify's reply as its second argument, it writes to that, and returns nothing. */
 export function handlerOf(endpoint: Endpoint): Handler<unknown> {
   async function handler(incoming: unknown, ...context: unknown[]): Promise<Response | void> {
     const answer = endpoint.answer(incoming, context)
     const [response, next] = context
+    if (isFastifyReply(response)) {
+      // NestJS ignores the result of a controller that takes the reply.
+      await response.send(responseOf(await answer))
+      return
+    }
     if (!isNodeResponse(response)) return responseOf(await answer)
     try {
       await send(response, await answer)
@@ -70,6 +75,11 @@ export function handlerOf(endpoint: Endpoint): Handler<unknown> {
 
 function isNodeResponse(value: unknown): value is AnyResponse {
   return typeof (value as Partial<NodeResponse> | null)?.end === 'function'
+}
+
+function isFastifyReply(value: unknown): value is { send(payload: Response): unknown } {
+  const reply = Object(value) as { raw?: unknown; send?: unknown }
+  return typeof reply.send === 'function' && isNodeResponse(reply.raw)
 }
 
 /** A `Response` may be of another implementation, so `instanceof` cannot tell. */

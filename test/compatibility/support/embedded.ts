@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto'
+import { once } from 'node:events'
 import { realpathSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
@@ -37,9 +38,11 @@ export interface EmbeddingLibrary {
 }
 
 /** Embeds a server in the working folder, with declared channels and no directives. */
-export function embed(library: EmbeddingLibrary) {
+export async function embed(library: EmbeddingLibrary) {
   const channels = library.defineChannels({ 'room:{id}': { history: true } })
-  return library.attach(createServer(), { channels, signals: false })
+  const server = createServer().unref()
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  return library.attach(server, { channels, signals: false })
 }
 
 /** Reads what an embedded server has stored. Epochs are left out, because a copied folder opens under a new one. */

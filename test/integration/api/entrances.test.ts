@@ -122,8 +122,9 @@ describe.each(OPERATION_NAMES)('%s', (name) => {
         expect(outcomes, inspect(args)).toEqual(entrances.map(() => expected))
       }
     }
-    await expectSame(example, example)
+    const early = expectSame(example, example)
     for (const { listen } of entrances) await listen?.()
+    await early
     for (const [argument, schema] of Object.entries(input.properties)) {
       const isRequired = input.required.includes(argument) || argument === 'sender'
       for (const [given, ...meant] of valuesOf(argument, schema, isRequired)) {
@@ -146,7 +147,8 @@ describe.each(OPERATION_NAMES)('%s', (name) => {
 
 describe.each(['library', 'attach', 'plugin'])('%s', (entrance) => {
   test('publishes exactly the bytes of any container', async () => {
-    const { methods } = await ENTRANCES[entrance]()
+    const { methods, listen } = await ENTRANCES[entrance]()
+    await listen?.()
     const { buffer } = new TextEncoder().encode('hi')
     const payloads = [
       buffer,
@@ -163,13 +165,15 @@ describe.each(['library', 'attach', 'plugin'])('%s', (entrance) => {
   })
 
   test('takes a batch of bytes that is too long for one request', async () => {
-    const { methods } = await ENTRANCES[entrance]()
+    const { methods, listen } = await ENTRANCES[entrance]()
+    await listen?.()
     const batch = Array.from({ length: 129 }, () => ({ channel: 'a', payload: Buffer.from('b') }))
     expect(await methods.publishBatch(batch)).toEqual(Array(129).fill(0))
   })
 
   test('mints for a numeric id, and checks the options of a call', async () => {
-    const { methods } = await ENTRANCES[entrance]()
+    const { methods, listen } = await ENTRANCES[entrance]()
+    await listen?.()
     const token = await methods.token(42, { subscribe: ['room:7'] })
     expect(await methods.explain({ token, channel: 'room:7' })).toMatchObject({
       user: 'jwt:42',
@@ -188,7 +192,7 @@ describe.each(['library', 'attach', 'plugin'])('%s', (entrance) => {
 
 test('an ignored publish that fails is logged, and does not end the process', async () => {
   const options = optionsOf()
-  const respcast = await attach(createServer(), options)
+  const respcast = await attach(createServer(), { ...options, testing: true })
   const warn = vi.spyOn(options.log, 'warn')
   vi.spyOn(options.log, 'isLevelEnabled').mockReturnValue(true)
   void respcast.spublish('a', [1])

@@ -52,7 +52,7 @@ test('A second server in one dir refuses to start and names the first; after SIG
   await expect(serve(argv)).rejects.toMatchObject(refusal)
   const app = fastify()
   open.onEnd(() => app.close())
-  const embedded = Promise.resolve(app.register(respcastPlugin, { directives }))
+  const embedded = Promise.resolve(app.register(respcastPlugin, { directives, anyPort: true }))
   await expect(embedded).rejects.toMatchObject(refusal)
   await checkConfiguration(argv)
   expect(readdirSync(cwd)).toEqual(files)

@@ -1,10 +1,9 @@
 import { cpSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { attach } from '../../../server/embed.ts'
 import { defineChannels } from '../../../server/library/index.ts'
-import { workingFolder } from '../../support/application/attached.ts'
+import { listeningServer, workingFolder } from '../../support/application/attached.ts'
 import { folderWith } from '../../support/folder.ts'
 
 const channels = defineChannels({ news: { subscribe: () => true } })
@@ -14,7 +13,7 @@ const filesIn = (dir, pattern) =>
     .map((name) => join(dir, name))
 
 async function run(directives, use) {
-  const respcast = await attach(createServer(), { channels, directives })
+  const respcast = await attach(await listeningServer(), { channels, directives })
   return use(respcast).finally(() => respcast.close())
 }
 

@@ -1,4 +1,3 @@
-import { once } from 'node:events'
 import { expect, test } from 'vitest'
 import { workingFolder } from '../../support/application/attached.ts'
 import {
@@ -15,7 +14,6 @@ async function warningsAfter(directives, requests) {
   const { start, warnings } = workingFolder()
   const app = await start(directives)
   const { server } = app
-  await once(server.listen(0, '127.0.0.1'), 'listening')
   const url = `http://127.0.0.1:${server.address().port}/respcast/publish/news`
   for (const headers of requests)
     await (await fetch(url, { method: 'POST', headers: { ...BEARER, ...headers } })).text()
@@ -60,7 +58,6 @@ test.each([
     const { start, warnings } = workingFolder()
     const { log, lines } = recordedLog()
     const { server } = await start(directives)
-    await once(server.listen(0, '127.0.0.1'), 'listening')
     const urls = [`http://127.0.0.1:${server.address().port}/respcast`]
     for (const app of [hostApplication(), hostApplication({ loggerInstance: log })]) {
       await embedIn(app, { directives })

@@ -1,5 +1,6 @@
 import { fastify, type FastifyInstance } from 'fastify'
 import { describe, expect, test } from 'vitest'
+import { handleOf } from '../../../server/embedding/create-handle.ts'
 import { respcastPlugin } from '../../../server/embedding/plugin.ts'
 import { connectWebSocket, type RawClient, push } from '../../support/wire/resp-client.ts'
 import { freePort } from '../../support/network/free-port.ts'
@@ -16,7 +17,8 @@ async function application(
   const { core, keepAlive } = server.gateway
   const app = fastify()
   app.get('/hello', (_request, reply) => reply.send({ hello: 'world' }))
-  await app.register(respcastPlugin, { core, keepAlive })
+  await app.register(respcastPlugin, { core, keepAlive, starter: { isDirect: true } })
+  app.decorate('respcast', handleOf(core, undefined, core.log, undefined))
   await app.listen({ port: 0, host: '127.0.0.1' })
   open.onEnd(async () => {
     await server.gateway.stop()

@@ -245,7 +245,7 @@ describe('The OpenAPI document', () => {
       throw new Error(`${url} has a schema of another dialect`)
     })
     await app.register(fastifySwagger, { openapi: { info: { title: 'Shop', version: '1' } } })
-    await app.register(respcastPlugin, { core, keepAlive })
+    await app.register(respcastPlugin, { core, keepAlive, starter: { isDirect: true } })
     app.get('/openapi.json', () => app.swagger())
     const document = (await app.inject('/openapi.json')).json<Document>()
     expect(document).toMatchObject({ info: { title: 'Shop' } })

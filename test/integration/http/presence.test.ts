@@ -199,7 +199,7 @@ describe('POST /presence', () => {
     const { core, keepAlive } = server.gateway
     const app = fastify()
     open.onEnd(() => app.close())
-    await app.register(respcastPlugin, { core, keepAlive })
+    await app.register(respcastPlugin, { core, keepAlive, starter: { isDirect: true } })
     if (hasOwn) app.post('/presence/:id', () => 'own')
     const answer = await app.inject({
       method: 'POST',

@@ -158,6 +158,7 @@ describe('With opentelemetry yes,', () => {
         ...upstream,
       },
     })
+    await app.listen({ port: 0, host: '127.0.0.1' })
     await trace.getTracer('shop').startActiveSpan('checkout', async (span) => {
       await Promise.allSettled([app.respcast.publish('a', ''), app.respcast.spublish('a', '')])
       span.end()

@@ -1,8 +1,17 @@
+import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { onTestFinished, vi } from 'vitest'
 import { attach } from '../../../server/embed.ts'
 import { folderWith } from '../folder.ts'
 import { TEST_AUDIENCE, TEST_ISSUER, TEST_SECRET } from '../server.ts'
+
+/** A server that listens on loopback until the test ends. */
+export async function listeningServer() {
+  const server = createServer((_request, response) => response.writeHead(404).end())
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => server.close().closeAllConnections())
+  return server
+}
 
 /** A working folder for this test, and a function that attaches there without `dir`. */
 export function workingFolder(folder = folderWith({ secret: TEST_SECRET.toString() })) {
@@ -14,7 +23,8 @@ export function workingFolder(folder = folderWith({ secret: TEST_SECRET.toString
     'jwt-audience': TEST_AUDIENCE,
     'jwt-secret-file': 'secret',
   }
-  async function start(directives = {}, options = {}, server = createServer()) {
+  async function start(directives = {}, options = {}, given?) {
+    const server = given ?? (await listeningServer())
     const respcast = await attach(server, {
       ...options,
       directives: { port: 0, ...issuer, ...directives },

@@ -1,24 +1,28 @@
 import { once } from 'node:events'
-import { readdirSync, readFileSync } from 'node:fs'
+import { readdirSync, readFileSync, rmSync } from 'node:fs'
 import { createServer, request } from 'node:http'
 import { createSecureServer } from 'node:http2'
 import { createServer as createHttpsServer } from 'node:https'
 import { connect } from 'node:net'
+import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { setImmediate as turn } from 'node:timers/promises'
 import { connect as connectTls } from 'node:tls'
 import { promisify } from 'node:util'
 import express from 'express'
-import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { fastify } from 'fastify'
+import { afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { WebSocket, WebSocketServer } from 'ws'
 import { z } from 'zod'
 import { attach, embed } from '../../../../server/embed.ts'
+import { Gateway } from '../../../../server/gateway.ts'
 import { createBackend, defineChannels } from '../../../../server/library/index.ts'
 import { publishStream } from '../../../../web/ai/stream/index.ts'
 import { workingFolder } from '../../../support/application/attached.ts'
 import { grantsOf, tokenRequest } from '../../../support/application/declared.ts'
 import { connectBrowser } from '../../../support/client/browser-client.ts'
 import { CLIENTS } from '../../../support/client/fallback-client.ts'
+import { folderWith } from '../../../support/folder.ts'
 import { makeCertificates } from '../../../support/network/certificates.ts'
 import { freePort } from '../../../support/network/free-port.ts'
 import { connectRaw } from '../../../support/wire/resp-client.ts'
@@ -29,6 +33,13 @@ const declare = (subscribe = yes) =>
 const channels = declare()
 
 afterEach(() => void vi.unstubAllEnvs())
+
+// The process has had a server, whichever tests run. See ../start/starter.test.ts for one that has not.
+beforeAll(async () => {
+  const respcast = embed({ channels, testing: true })
+  await respcast.tokenRoute({ user: () => null })(tokenRequest([]))
+  await respcast.close()
+})
 
 /** An application in a working folder of its own. */
 function application(options = {}) {
@@ -285,7 +296,7 @@ describe('closing', () => {
     client.close()
     expect([seen, stateOf()]).toEqual([['last'], before])
     // The folder is free.
-    await (await attach(createServer(), { channels })).close()
+    await (await attach(createServer(), { channels, anyPort: true })).close()
     expect(await kept()).toEqual(['"last"'])
   })
 
@@ -325,6 +336,17 @@ describe('closing', () => {
     },
   )
 
+  test('a request that is still unread at the close is answered', async () => {
+    application()
+    const server = await listen()
+    const socket = connect(server.address().port, '127.0.0.1')
+    await Promise.all([once(server, 'connection'), once(socket, 'connect')])
+    socket.write('POST / HTTP/1.1\r\nHost: a\r\nConnection: close\r\nContent-Length: 1\r\n\r\nx')
+    const closed = close(server)
+    expect(await text(socket)).toContain('own x')
+    await closed
+  })
+
   test('a call after that works, and leaves no port open', async () => {
     const port = await freePort()
     const { respcast } = application({ directives: { port } })
@@ -332,7 +354,6 @@ describe('closing', () => {
     const listeners = process.listenerCount('exit')
     await respcast.publish('room:1', 'late')
     await expect.poll(() => listen(createServer(), port)).toBeDefined()
-    // One that stays would warn that the process never listened.
     await expect.poll(() => process.listenerCount('exit')).toBe(listeners)
   })
 
@@ -380,7 +401,7 @@ describe('closing', () => {
     await client.publish('room:1', 'page')
     client.close()
     await closed
-    await (await attach(createServer(), { channels })).close()
+    await (await attach(createServer(), { channels, anyPort: true })).close()
     expect(await kept()).toEqual(['"hook"', '"page"'])
   })
 
@@ -424,7 +445,7 @@ describe('a hook that a publish-hook line shadows', () => {
     respcast.onPublish('room:{id}', () => undefined)
     await expect(respcast.publish('room:1', 'a')).rejects.toThrow('never applies')
     await expect.poll(warnings).toEqual([expect.stringContaining('Respcast cannot start')])
-    await (await attach(createServer(), { channels })).close()
+    await (await attach(createServer(), { channels, anyPort: true })).close()
   })
 
   test('throws after the start, and is not kept for the next one', async () => {
@@ -525,7 +546,7 @@ test.each([
 })
 
 test.each([
-  [{}, { upstream: undefined }, 'Set the variable'],
+  [{}, { upstream: undefined }, 'If it is in .env'],
   [{}, { upstream: 'redis://127.0.0.1:1' }, 'RESPCAST_JWT_SECRET is not set'],
   [{ VERCEL: '1' }, {}, 'Run it as a separate server'],
   [{ AWS_LAMBDA_FUNCTION_NAME: 'a' }, {}, 'Run it as a separate server'],
@@ -540,10 +561,35 @@ test.each([
   expect([warnings(), hasState()]).toEqual([[expect.stringContaining(cause)], false])
 })
 
-test('a start that has failed is tried again at the next use', async () => {
-  const { respcast } = application()
-  const other = await attach(createServer(), { channels })
-  await expect(respcast.publish('room:1', 'a')).rejects.toMatchObject({ code: 'ERR_DIR_IN_USE' })
-  await other.close()
-  expect(await respcast.publish('room:1', 'a')).toBe(0)
+test('a failed start is not repeated for each request, and a later one succeeds', async () => {
+  const blocker = join(folderWith({ file: '' }), 'file')
+  const { respcast, page } = application({ directives: { dir: join(blocker, 'state') } })
+  const server = await listen()
+  const loop = respcast.consume('room:1', { from: '0' }).next()
+  const error = { code: 'ERR_DATA_DIR', retry: true }
+  await expect(respcast.recheck('ann')).rejects.toMatchObject(error)
+  const starts = vi.spyOn(Gateway.prototype, 'start')
+  onTestFinished(() => starts.mockRestore())
+  for (let count = 0; count < 100; count++)
+    await expect(upgrade(`ws://${addressOf(server)}/respcast/ws`)).rejects.toThrow('503')
+  const route = respcast.tokenRoute({ user: () => 'ann' })
+  expect((await route(tokenRequest(['room:1']))).status).toBe(503)
+  await expect(respcast.recheck('ann')).rejects.toMatchObject(error)
+  expect(starts.mock.calls.length).toBeLessThan(20)
+
+  rmSync(blocker)
+  await expect.poll(() => respcast.publish('room:1', 'a')).toBe(0)
+  await page(server)
+  expect((await loop).value.payload).toBe('"a"')
+})
+
+test("the token route answers through Fastify's reply if its result is ignored, as in NestJS", async () => {
+  const route = application().respcast.tokenRoute({ user: () => 'ann' })
+  const app = fastify().post('/token', (incoming, reply) => void route(incoming, reply))
+  const { body } = await app.inject({
+    method: 'POST',
+    url: '/token',
+    body: { channels: ['room:1'] },
+  })
+  expect(grantsOf(body)).toMatchObject({ channels: ['room:1'] })
 })

@@ -56,7 +56,7 @@ test('in development, a new thread with a server takes over, with the history', 
 })
 
 test.each(['attach', 'embed'])(
-  'in production, a thread with %s keeps the folder until it is terminated',
+  'in production, a thread with %s keeps the folder until it is terminated, and the next one takes it then',
   async (kind) => {
     const dir = project()
     const old = await thread(dir, kind, 'production')
@@ -65,8 +65,9 @@ test.each(['attach', 'embed'])(
     expect(await second.call('revocations')).toBe('ERR_DIR_IN_USE')
     expect(await old.call('publish', 'news', 1)).toBe(0)
     await old.terminate()
-    const next = await thread(dir, kind, 'production')
-    expect(await next.call('revocations')).toMatchObject({ revocations: [{ user: 'jwt:mallory' }] })
+    await expect
+      .poll(() => second.call('revocations'))
+      .toMatchObject({ revocations: [{ user: 'jwt:mallory' }] })
   },
 )
 

@@ -1,8 +1,8 @@
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { upstreamForTest } from '../compatibility/support/upstream.ts'
-import { workingFolder } from '../support/application/attached.ts'
+import { upstreamForTest } from '../../compatibility/support/upstream.ts'
+import { workingFolder } from '../../support/application/attached.ts'
 
 const newUpstream = async () => ({
   upstream: `redis://127.0.0.1:${(await upstreamForTest()).port}`,
@@ -21,7 +21,7 @@ test.each([
   await expect.poll((await start(directives)).banned).toContain('jwt:ann')
   expect(readdirSync(join(folder, path)).filter((name) => /^\d/.test(name))).toEqual(['1'])
   for (const other of [{ 'upstream-namespace': 'other' }, { 'upstream-control': false }])
-    await expect(start({ ...directives, ...other })).rejects.toMatchObject({
+    await expect((await start({ ...directives, ...other })).banned()).rejects.toMatchObject({
       code: 'ERR_DIR_IN_USE',
     })
 })

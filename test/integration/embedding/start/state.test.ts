@@ -5,12 +5,12 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { createServer as createVite } from 'vite'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { attach } from '../../../server/embed.ts'
-import { workingFolder } from '../../support/application/attached.ts'
-import { folderWith } from '../../support/folder.ts'
-import { freePort } from '../../support/network/free-port.ts'
-import { TOKEN } from '../../support/application/host-application.ts'
-import { connectWebSocket } from '../../support/wire/resp-client.ts'
+import { attach } from '../../../../server/embed.ts'
+import { listeningServer, workingFolder } from '../../../support/application/attached.ts'
+import { folderWith } from '../../../support/folder.ts'
+import { freePort } from '../../../support/network/free-port.ts'
+import { TOKEN } from '../../../support/application/host-application.ts'
+import { connectWebSocket } from '../../../support/wire/resp-client.ts'
 
 const SAVING = { history: 'news', 'history-save': true }
 /** Where releases up to 0.3.0 keep their state. */
@@ -71,7 +71,7 @@ test('naming the audit log moves no other state', async () => {
 
 test('a server without state creates nothing', async () => {
   const { folder } = workingFolder()
-  await use(await attach(createServer(), { directives: { port: 0 } }), '')
+  await use(await attach(await listeningServer(), { directives: { port: 0 } }), '')
   expect(readdirSync(folder)).toEqual(['secret'])
 })
 
@@ -96,15 +96,24 @@ test.each([
   expect(readdirSync(folder)).not.toContain('.respcast')
 })
 
-test('a second standalone server names both remedies, and spares the first', async () => {
+test('a second standalone server with only a Redis port names both remedies, and spares the first', async () => {
   const { start } = workingFolder()
   const first = await start()
-  await once(first.server.listen(0, '127.0.0.1'), 'listening')
-  await expect(start()).rejects.toMatchObject({
+  await expect(start({}, { anyPort: true }, createServer())).rejects.toMatchObject({
     code: 'ERR_DIR_IN_USE',
     message: expect.stringMatching(/same upstream.*testing: true/),
   })
   expect(await first.ban('ann')).toMatchObject({ sessions: 0 })
+})
+
+test.each(['dir', 'token-log-file'])('a missing folder of %s is created', async (name) => {
+  const { folder, start } = workingFolder()
+  const directives = {
+    [name]: join(folder, 'var/lib/app'),
+    'jwt-secret-file': join(folder, 'secret'),
+  }
+  await use(await start({ ...SAVING, ...directives }))
+  await expectKept(await start({ ...SAVING, ...directives }))
 })
 
 test('a restart of Vite hands over the state and the RESP port', async () => {
@@ -158,7 +167,7 @@ describe('testing', () => {
   })
 
   test('outlives a server that listens for each request', async () => {
-    const { server, publish } = await workingFolder().start({}, { testing: true })
+    const { server, publish } = await workingFolder().start({}, { testing: true }, createServer())
     for (let round = 0; round < 2; round++) {
       await once(server.listen(0), 'listening')
       const page = await connectWebSocket(`ws://127.0.0.1:${server.address().port}/respcast/ws`, {

@@ -1,0 +1,42 @@
+// The logins with which operators and jobs reach an embedded server. Each needs only a variable, as with `--platform`.
+
+import type { Environment, OnMistake } from '../config/environment.ts'
+import type { Statement } from '../config/parse.ts'
+import type { Settings } from '../config/settings.ts'
+import { Defaults } from '../config/starter/defaults.ts'
+import { passwordRuleOf, passwordVariableOf } from '../config/starter/platform.ts'
+import { starterUsers } from '../config/starter/users.ts'
+
+/** They would end Respcast for good in a process that goes on. */
+const APPLICATIONS_OWN = ['-shutdown', '-respcast|drain']
+
+/** Closes the admin listener unless it is asked for, and adds `admin` for it and `backend` for `http-api`. */
+export function operatorDefaults(
+  given: Settings,
+  env: Environment,
+  onMistake: OnMistake,
+): Statement[] {
+  const defaults = new Defaults(given, env, onMistake, 'option', 'the embedding application')
+  const isWanted = {
+    admin: defaults.isSet('admin-port') && given.integer('admin-port') > 0,
+    backend: given.boolean('http-api'),
+  }
+  defaults.set({ 'admin-port': '0' })
+  if (given.text('aclfile') !== '') return defaults.statements
+  const passwordOf = (user: keyof typeof isWanted): string | undefined => {
+    const isOpen = given.lines('user').every(([name]) => name !== user)
+    const isAdded = isWanted[user] && isOpen && env[passwordVariableOf(user)]
+    return isAdded ? passwordRuleOf(user, defaults.variables) : undefined
+  }
+  const [admin, backend = ''] = [passwordOf('admin'), passwordOf('backend')]
+  const added: string[] = []
+  for (const [name = '', ...rules] of starterUsers({ channels: ['*'], admin, backend })) {
+    if (name !== 'admin' && !(name === 'backend' && backend)) continue
+    defaults.add('user', [name, ...rules, ...APPLICATIONS_OWN], passwordVariableOf(name))
+    added.push(name)
+  }
+  // A developer's process must not change the passwords of the fleet that it joins.
+  if (added.length > 0)
+    defaults.add('upstream-local-users', [...given.list('upstream-local-users'), ...added])
+  return defaults.statements
+}

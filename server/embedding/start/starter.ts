@@ -1,0 +1,208 @@
+// A process has Respcast's state only once it has had an HTTP server. Jobs, builds and scripts import the same module as the web
+// process: they must neither take its folder, nor carry that folder's bans to another upstream.
+
+import { formatPosition } from '../../../shared/protocol/position.ts'
+import { BackendError } from '../../../shared/operations/error.ts'
+import type { CallOptions } from '../../../shared/operations/methods.ts'
+import { keepProcessAlive, systemClock, type Timer } from '../../base/clock.ts'
+import type { LineLog } from '../../base/log.ts'
+import type { Gateway } from '../../gateway.ts'
+import type { RespcastMethods } from '../handle.ts'
+import type { JobGateway } from './job.ts'
+import { isInUse } from './state.ts'
+import { noServerError, retryDelayMs, unavailableError } from './unavailable.ts'
+
+/** An application may call a method this long before it listens. */
+const SERVER_WAIT_MS = 10_000
+
+/** Calls wait this long for a folder in use, which covers the stop of the previous process. */
+const FOLDER_WAIT_MS = 5_000
+const FOLDER_POLL_MS = 50
+
+type Phase =
+  /** The process has had no server. Calls go to the job's gateway, or wait. */
+  | { readonly name: 'dormant' }
+  /** Calls wait. */
+  | { readonly name: 'starting' }
+  /** Another process keeps the folder. Calls fail, and the start is retried. */
+  | { readonly name: 'blocked'; readonly error: unknown }
+  | { readonly name: 'failed'; readonly error: unknown }
+  | { readonly name: 'running' }
+  | { readonly name: 'stopped' }
+
+interface WaitingCall {
+  run(): void
+  fail(error: unknown): void
+}
+
+interface StarterParts {
+  readonly gateway: Gateway
+  /** Those of that gateway. */
+  readonly methods: RespcastMethods
+  /** Takes the folder, and starts the gateway. It can be repeated after `ERR_DIR_IN_USE`. */
+  readonly start: () => Promise<void>
+  /** Undefined without an upstream. */
+  readonly job: JobGateway | undefined
+  readonly log: LineLog
+}
+
+/** Starts an embedded gateway when its process turns out to serve clients, and routes the application's calls until then. */
+export class Starter {
+  /** Resolves when the gateway runs, and rejects with the error of a start that is not retried here. It may never settle. */
+  readonly started: Promise<void>
+  /** The position before the first message. Unknown with an upstream. */
+  firstPosition: string | undefined
+  readonly #parts: StarterParts
+  readonly #outcome = Promise.withResolvers<void>()
+  readonly #waiting = new Set<WaitingCall>()
+  #phase: Phase = { name: 'dormant' }
+  #hasServer = false
+  #attempt = Promise.resolve()
+  #retry: Timer | undefined
+  #stopping: Promise<void> | undefined
+
+  constructor(parts: StarterParts) {
+    this.#parts = parts
+    this.started = this.#outcome.promise
+    this.started.catch(() => {})
+  }
+
+  get phase(): Phase['name'] {
+    return this.#phase.name
+  }
+
+  /** Calls and requests go straight to the gateway, which answers for itself after a stop. */
+  get isDirect(): boolean {
+    return this.#phase.name === 'running' || this.#phase.name === 'stopped'
+  }
+
+  /** The application has closed it. A failed start does not count, since `embed` tries again. */
+  get isClosed(): boolean {
+    return this.#stopping !== undefined && this.#phase.name !== 'failed'
+  }
+
+  /** Reports that the process has an HTTP server. */
+  noteServer(): void {
+    if (this.#hasServer) return
+    this.#hasServer = true
+    const { node, control } = this.#parts.gateway.core
+    // The other gateways report an outage if a publisher dies. Its first request may come before the next heartbeat.
+    node.isPublisher = true
+    if (this.#phase.name === 'running') void control.sync()
+    else this.start()
+  }
+
+  /** Starts the gateway, unless that has begun. */
+  start(): void {
+    if (this.#phase.name !== 'dormant' || this.#stopping) return
+    this.#enter({ name: 'starting' })
+    const sinceMs = systemClock.monotonicMs()
+    const handedOver = this.#parts.job?.stop() ?? Promise.resolve()
+    this.#attempt = handedOver.then(() => this.#try(sinceMs + FOLDER_WAIT_MS))
+  }
+
+  /** Waits for the attempt in flight, if there is one. @throws The error of {@link started}. */
+  async attempted(): Promise<void> {
+    await this.#attempt
+    if (this.#phase.name === 'failed') throw this.#phase.error
+  }
+
+  /** Runs a call of the application as soon as it can have an effect. Calls keep their order. */
+  call<Result>(
+    run: (methods: RespcastMethods) => Result | Promise<Result>,
+    options: CallOptions = {},
+  ): Promise<Result> {
+    const phase = this.#phase
+    const { job, methods } = this.#parts
+    if ('error' in phase) return Promise.reject(unavailableError(phase.error))
+    if (phase.name === 'dormant' && job && !this.#stopping) return job.call(run)
+    const runNow = async (): Promise<Result> => run(methods)
+    return this.isDirect ? runNow() : this.#wait(runNow, options)
+  }
+
+  /** Resolves with true when a page's request can be served, or with false if the gateway is unavailable. */
+  whenServing(): Promise<boolean> {
+    this.noteServer()
+    return this.call(() => true).catch(() => false)
+  }
+
+  /** Stops the gateway in any phase. It may be called again. */
+  stop(): Promise<void> {
+    return (this.#stopping ??= this.#stop())
+  }
+
+  async #stop(): Promise<void> {
+    const { gateway, job } = this.#parts
+    await Promise.all([this.#attempt, job?.stop()])
+    this.#retry?.cancel()
+    if (this.#phase.name === 'dormant') for (const call of this.#waiting) call.fail(noServerError())
+    if (this.#phase.name !== 'failed') this.#enter({ name: 'stopped' })
+    await gateway.stop()
+  }
+
+  async #try(patientUntilMs: number, failures = 0): Promise<void> {
+    const { gateway, start, log } = this.#parts
+    try {
+      await start()
+    } catch (error) {
+      // A process with only a Redis port has nothing else to serve meanwhile.
+      if (!isInUse(error) || !this.#hasServer || gateway.core.admission.closing) {
+        this.#enter({ name: 'failed', error })
+        await gateway.stop()
+        return this.#outcome.reject(error)
+      }
+      const isPatient = systemClock.monotonicMs() < patientUntilMs
+      if (!isPatient && failures === 0) {
+        log.warn({ cause: error.message }, 'Respcast cannot start yet, and keeps trying')
+        this.#enter({ name: 'blocked', error })
+      }
+      this.#retry = systemClock.after(isPatient ? FOLDER_POLL_MS : retryDelayMs(failures), () => {
+        if (!this.#stopping) this.#attempt = this.#try(patientUntilMs, isPatient ? 0 : failures + 1)
+      })
+      return
+    }
+    const { config, history, outageNotices } = gateway.core
+    if (config.text('upstream') === '') this.firstPosition = formatPosition(history.head)
+    // The calls that have failed meanwhile may have announced changes.
+    if (this.#phase.name === 'blocked') outageNotices.noteLoss()
+    this.#enter({ name: 'running' })
+    this.#outcome.resolve()
+  }
+
+  #enter(phase: Phase): void {
+    this.#phase = phase
+    for (const call of this.#waiting) {
+      if ('error' in phase) call.fail(unavailableError(phase.error))
+      else if (this.isDirect) call.run()
+    }
+  }
+
+  #wait<Result>(run: () => Promise<Result>, { signal, timeoutMs }: CallOptions): Promise<Result> {
+    return new Promise((resolve, reject) => {
+      signal?.throwIfAborted()
+      const end = (): void => {
+        this.#waiting.delete(call)
+        signal?.removeEventListener('abort', onAbort)
+        for (const timer of timers) timer.cancel()
+      }
+      const call: WaitingCall = {
+        run: () => (end(), resolve(run())),
+        fail: (error) => (end(), reject(error)),
+      }
+      const onAbort = (): void => call.fail(signal?.reason)
+      const onTimeout = (): void => {
+        if (this.#phase.name === 'dormant') call.fail(noServerError())
+        else if (timeoutMs !== undefined) call.fail(timeoutError(timeoutMs))
+      }
+      // Otherwise a script would exit with success.
+      const timers = [keepProcessAlive(), systemClock.after(timeoutMs ?? SERVER_WAIT_MS, onTimeout)]
+      signal?.addEventListener('abort', onAbort)
+      this.#waiting.add(call)
+    })
+  }
+}
+
+function timeoutError(timeoutMs: number): BackendError {
+  const message = `Respcast did not start within ${timeoutMs} ms`
+  return new BackendError({ code: 'TIMEOUT', message, retry: true })
+}
