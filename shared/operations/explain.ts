@@ -41,6 +41,9 @@ const VERDICT = object(
     sender: boolean(
       'History records the sender of such a message. Present for an allowed publish to a channel with history.',
     ),
+    declared: boolean(
+      "The token lacks a declared channel: no open page has asked for it, or the application's callback has denied it. Absent otherwise.",
+    ),
     subscribed: boolean(
       'The session subscribes to the channel, follows it, or has a pattern that matches it. Absent for a token, or if the caller may not run RESPCAST SUBSCRIPTIONS.',
     ),
@@ -78,7 +81,6 @@ export const explain = operation({
     {
       user: orNull(NAMES.user),
       subject: orNull(NAMES.subject),
-      allowed: orNull(boolean('True if any verdict allows it. Null if the user is not connected.')),
       verdicts: list(
         `For the token, or for up to ${SESSIONS_PER_GATEWAY} of the user's sessions at each gateway.`,
         VERDICT,
@@ -86,6 +88,11 @@ export const explain = operation({
       revocations: list('Those that may apply to the user in this channel.', REVOCATION),
     },
     {
+      allowed: orNull(
+        boolean(
+          'True if any verdict allows it. Null if the user is not connected. Absent if only the callback of a declared channel can tell.',
+        ),
+      ),
       sessions: integer(
         "The user's sessions on all gateways; 0 if not connected. Absent for a token.",
       ),
@@ -133,9 +140,11 @@ export const explain = operation({
     const { verdicts, ...count } = ofToken
       ? { verdicts: [verdictOf(ofToken, null)] }
       : await ofSessions(link, namesOf(name).user, channel, question)
+    const allowed = verdicts.length === 0 ? null : verdicts.some((each) => each.allowed)
+    const isOpen = !ofToken && !allowed && verdicts.some(({ declared }) => declared)
     return {
       ...(name === '' ? { user: null, subject: null } : namesOf(name)),
-      allowed: verdicts.length === 0 ? null : verdicts.some(({ allowed }) => allowed),
+      ...(!isOpen && { allowed }),
       ...count,
       ...(ofToken && link.maxTokenBytes && { maxTokenBytes: link.maxTokenBytes }),
       verdicts,
@@ -157,6 +166,12 @@ export const explain = operation({
       }
     }
     const connected = sessions ? ` It is connected, with ${counted(sessions, 'session')}.` : ''
+    if (allowed === undefined) {
+      return {
+        rows: revocations.map(rowOf),
+        text: `No session of ${user} has a grant to ${action} to ${channel}: either no open page has asked for it, or the application's callback has denied it.${connected}${warningOf(revocations)}`,
+      }
+    }
     const clause =
       sessions && allowed && action === 'subscribe' ? subscriptionClause(verdicts, sessions) : ''
     return {
@@ -170,6 +185,7 @@ export const explain = operation({
           subscriptions,
           hook,
           sender: _sender,
+          declared: _declared,
           ...causes
         }) => ({
           client: client === null ? null : showId(client),
@@ -265,6 +281,7 @@ function verdictOf(reply: RespValue, client: number | null): Verdict {
     fix: field('fix') || null,
     fixAdmits: field('fix-admits') || null,
     ...(field('hook') && { hook: field('hook') }),
+    ...(field('declared') && { declared: true }),
     ...(field('sender') && { sender: field('sender') === 'yes' }),
   }
 }

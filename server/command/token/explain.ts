@@ -110,7 +110,9 @@ function questionAt(
 }
 
 function writeExplanation(reply: ReplyWriter, explanation: Explanation): void {
-  const optional = [...FIX_FIELDS, 'sender' as const].filter((field) => explanation[field])
+  const optional = ([...FIX_FIELDS, 'sender', 'declared'] as const).filter(
+    (field) => explanation[field],
+  )
   const fields = [...EXPLANATION_FIELDS, ...optional]
   reply.map(fields.length + 1)
   writeField(reply, 'allowed', explanation.allowed ? 1 : 0)

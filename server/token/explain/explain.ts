@@ -31,10 +31,12 @@ import {
   fixForOff,
   fixForRevocation,
   fixForRoles,
+  FIX_FOR_DECLARED,
   FIX_FOR_EVENTS,
   FIX_FOR_FAULT,
   isHiddenEvent,
   isUnusable,
+  isUpToCallback,
   type ExplainedGrant,
   type Fix,
   type Question,
@@ -69,6 +71,8 @@ export interface Explanation extends Omit<Fix, 'fix'> {
   readonly hook: string | undefined
   /** Whether history would record the sender of that message. Absent without a history rule. */
   readonly sender?: Question['sender']
+  /** The token lacks a channel about which the application's callback decides. */
+  readonly declared?: 'yes'
 }
 
 /** The fields of an explanation after `allowed`, in the order of the reply. */
@@ -166,7 +170,9 @@ function reasonOf(
     case 'ceiling':
       return { ceiling: denial.ceiling.name, ...fixForCeiling(denial.ceiling, question) }
     case 'user':
-      return fixForGrant(subject, question)
+      return isUpToCallback(subject, question)
+        ? { fix: FIX_FOR_DECLARED, declared: 'yes' }
+        : fixForGrant(subject, question)
     case 'deny': {
       if (isHiddenEvent(denial)) {
         return { rule: 'notify-events', source: 'default', fix: FIX_FOR_EVENTS }

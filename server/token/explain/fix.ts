@@ -1,4 +1,6 @@
 import type { FaultCode } from '../../../shared/token/fault.ts'
+import { statusOf } from '../../../shared/token/status.ts'
+import type { JsonObject } from '../../../shared/token/text.ts'
 import { EVENT_PREFIX } from '../../../shared/protocol/event-channels.ts'
 import {
   allowingSelector,
@@ -38,6 +40,8 @@ export interface Question {
   readonly hook?: string | undefined
   /** The option `sender` of the history rule for its message. */
   readonly sender?: 'yes' | 'no' | undefined
+  /** Its channel is one of an embedding application's. Undefined on a server that has no declarations. */
+  readonly isDeclared?: boolean | undefined
 }
 
 /** A token session that is asked about, live or as it would be. */
@@ -173,6 +177,19 @@ export function fixForRoles({ grant, findUser, omissions }: ExplainedGrant): Fix
 /** The token has a value for the rule. A missing claim is often intended. */
 export function isUnusable({ cause }: Omission): boolean {
   return cause !== 'missing'
+}
+
+/** A token from anywhere else would bypass the callback. */
+export const FIX_FOR_DECLARED =
+  "none: either no open page has asked for this channel, or the application's callback has denied it"
+
+/** Reports whether an application's callback decides about a channel. A separate server knows that from the token of a page. */
+export function isUpToCallback(
+  { grant }: ExplainedGrant,
+  { entry, isDeclared }: Question,
+): boolean {
+  if (!CHANNEL_COMMANDS.includes(entry.name) || entry.channels?.kind === 'pattern') return false
+  return isDeclared ?? statusOf(JSON.parse(grant.token.payload) as JsonObject).rights !== undefined
 }
 
 /** The fix where nothing that a token has allows a command. */

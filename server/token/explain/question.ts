@@ -1,5 +1,7 @@
+import { matchChannel, type Family } from '../../library/channels/family.ts'
 import { channelsOf } from '../../acl/authorize.ts'
 import type { CatalogEntry } from '../../acl/catalog.ts'
+import { fromByteString } from '../../base/byte-string.ts'
 import type { Request } from '../../resp/request.ts'
 import type { Question } from './fix.ts'
 
@@ -11,6 +13,7 @@ interface AskedCommand {
 
 /** The rules that apply to a message. */
 interface MessageRules {
+  readonly families?: readonly Family[] | undefined
   readonly hooks: { match(channel: string): { readonly pattern: string } | undefined }
   readonly history: {
     readonly rules: { match(channel: string): { readonly hasSender: boolean } | undefined }
@@ -25,7 +28,7 @@ interface MessageRules {
 export function questionAbout(
   { acl: entry, spec }: AskedCommand,
   request: Request,
-  { hooks, history }: MessageRules,
+  { families, hooks, history }: MessageRules,
 ): Question | undefined {
   if (entry.channels === undefined || entry.channels.kind === 'none') return { entry, request }
   // In any other form, the id would be taken for the channel.
@@ -35,5 +38,7 @@ export function questionAbout(
   if (channel === undefined) return undefined
   const rule = spec.publishes === 'channel' ? history.rules.match(channel) : undefined
   const sender = rule && (rule.hasSender ? 'yes' : 'no')
-  return { entry, request, hook: spec.publishes && hooks.match(channel)?.pattern, sender }
+  const hook = spec.publishes && hooks.match(channel)?.pattern
+  const isDeclared = families && matchChannel(families, fromByteString(channel)) !== undefined
+  return { entry, request, hook, sender, isDeclared }
 }
