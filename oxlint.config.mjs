@@ -51,6 +51,7 @@ export const LAYERS = {
     'node:tls',
     'node:url',
     'node:util',
+    'node:zlib',
     'ws',
   ],
   assembly: [],

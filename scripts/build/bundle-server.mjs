@@ -28,6 +28,7 @@ await build({
     emptyOutDir: false,
     rolldownOptions: {
       checks,
+      external: ['#console'],
       // One build, so that the entry points share their classes.
       input: {
         main: 'server/main.ts',
@@ -41,6 +42,8 @@ await build({
         // As deep as `server/base/` and `server/http/`, which find files by `import.meta.url`. With the hash, a process never loads a
         // chunk of a version that was installed after it started.
         chunkFileNames: ({ moduleIds }) => `chunks/${nameOf(moduleIds)}-[hash].js`,
+        // It is built separately. Every bundler follows a relative path.
+        paths: { '#console': '../../console/files.js' },
         minifyInternalExports: false,
         // V8 folds a `const` into optimized code, but not a `var`.
         topLevelVar: false,

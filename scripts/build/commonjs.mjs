@@ -28,6 +28,9 @@ const GLOBALS = Object.entries({
 /** Its `crypto` has no `subtle`, which the backend signs with. */
 const CRYPTO = `const crypto = globalThis.crypto?.subtle ? globalThis.crypto : process.getBuiltinModule('crypto').webcrypto;`
 
+/** It needs no second copy, since a test opens no console. */
+const CONSOLE = '/console/files.js'
+
 // `respcast-client` has only the second folder.
 for (const outDir of ['./dist/cjs', './dist/cjs/web']) {
   const own = entries.filter(({ require }) => posix.dirname(require.default) === outDir)
@@ -45,6 +48,7 @@ for (const outDir of ['./dist/cjs', './dist/cjs/web']) {
       rolldownOptions: {
         // `use client` is for bundlers, which take the ES modules.
         checks: { ...checks, moduleLevelDirective: false },
+        external: (id) => id.endsWith(CONSOLE),
         input: Object.fromEntries(
           own.map((entry) => [posix.parse(entry.require.default).name, entry.default]),
         ),
@@ -57,6 +61,7 @@ for (const outDir of ['./dist/cjs', './dist/cjs/web']) {
           intro: outDir.endsWith('web') ? GLOBALS : `${GLOBALS}\n${CRYPTO}`,
           entryFileNames: '[name].cjs',
           chunkFileNames: 'chunks/[name].cjs',
+          paths: (id) => (id.endsWith(CONSOLE) ? `../..${CONSOLE}` : id),
           minifyInternalExports: false,
           comments: { jsdoc: false },
         },

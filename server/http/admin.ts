@@ -9,7 +9,7 @@ import { ClientRoutes } from './client-routes/client-routes.ts'
 import type { HttpHost } from './http-host.ts'
 import { refusalOfMetrics } from './access/metrics-access.ts'
 import { serveOpenApi } from './openapi.ts'
-import { serveConsole } from './built-files.ts'
+import { serveConsole } from './console.ts'
 import { createHttpServer } from './server.ts'
 import { openWebSocketRoute } from './websocket/route.ts'
 

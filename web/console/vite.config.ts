@@ -1,23 +1,23 @@
-import { readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { brotliCompressSync, gzipSync } from 'node:zlib'
 import { defineConfig, type Plugin } from 'vite'
 import { checks } from '../../scripts/build/checks.mjs'
 
-/** A smaller asset fits one packet as it is. */
-const MIN_BYTES = 1_024
-
-/** Writes each file with Brotli and gzip too, so that the server compresses nothing. */
-const precompress: Plugin = {
-  name: 'precompress',
-  writeBundle({ dir = '' }, bundle) {
-    for (const name of Object.keys(bundle)) {
-      const path = join(dir, name)
-      const content = readFileSync(path)
-      if (name.startsWith('assets/') && content.length < MIN_BYTES) continue
-      writeFileSync(`${path}.br`, brotliCompressSync(content))
-      writeFileSync(`${path}.gz`, gzipSync(content, { level: 9 }))
-    }
+/** Replaces the files with one module for server/http/console.ts. They are compressed here, so that the server compresses nothing. */
+const asModule: Plugin = {
+  name: 'as-module',
+  generateBundle: {
+    // After Vite has added the page, and finished the scripts.
+    order: 'post',
+    handler(_options, bundle) {
+      const files = Object.entries(bundle).map(([name, file]) => {
+        const content = file.type === 'chunk' ? file.code : file.source
+        const br = brotliCompressSync(content).toString('base64')
+        Reflect.deleteProperty(bundle, name)
+        return [name, { br, gzip: gzipSync(content, { level: 9 }).toString('base64') }]
+      })
+      const source = `export default ${JSON.stringify(Object.fromEntries(files))}\n`
+      this.emitFile({ type: 'asset', fileName: 'files.js', source })
+    },
   },
 }
 
@@ -28,7 +28,7 @@ const precompress: Plugin = {
 export default defineConfig({
   root: import.meta.dirname,
   base: './',
-  plugins: [precompress],
+  plugins: [asModule],
   oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
   build: {
     target: 'es2022',

@@ -6,7 +6,7 @@ import { apiRoutes } from '../api/route.ts'
 import { ClientRoutes } from '../client-routes/client-routes.ts'
 import type { ClientRoute } from '../client-routes/route.ts'
 import type { HttpHost } from '../http-host.ts'
-import { serveConsole } from '../built-files.ts'
+import { serveConsole } from '../console.ts'
 import { refuse, WebSocketEndpoint, type WebSocketEntrance } from '../websocket/endpoint.ts'
 import { routeWebSocket } from '../websocket/route.ts'
 

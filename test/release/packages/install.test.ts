@@ -115,7 +115,7 @@ describe.each(['git URL', 'tarball'])('an empty project that installs the %s', (
   })
 
   test('gets the pages and the manual', () => {
-    const files = ['page/index.html', 'console/index.html', 'man/respcast.1']
+    const files = ['page/index.html', 'console/files.js', 'man/respcast.1']
     const dist = join(project, 'node_modules/respcast/dist')
     expect(files.filter((file) => !existsSync(join(dist, file)))).toEqual([])
   })
