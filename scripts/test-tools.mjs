@@ -192,7 +192,7 @@ const TOOLS = {
   'release:packages': others,
   'release:upgrade': [chromium, upstream, program('git')],
   'release:hosts': [upstream, chromium, program('git'), program('ps', 'procps')],
-  'release:stacks': [upstream, chromium],
+  'release:stacks': [upstream, chromium, program('prometheus')],
   'release:access': [upstream, program('curl'), program('zsh')],
   'release:properties': [],
   'release:redis': [redis],

@@ -70,6 +70,14 @@ const CONTROL = `
     return 'done ' + startMs
   }`
 
+/** The text of the page `/static`, which a build renders. */
+const PRERENDER = `
+  import { respcast } from './respcast.js'
+  export async function prerendered() {
+    const { from, initial } = await respcast.snapshot('org:acme:orders', () => 'rows')
+    return initial + ' from ' + from
+  }`
+
 /** Without the variables of the test runner, by which frameworks change their behavior. */
 function environmentOf(folder: string) {
   const own = Object.entries(SHELL).filter(
@@ -111,6 +119,7 @@ export async function createApplication(stack: Stack, folder: string) {
   await run(folder, 'npm', [...install, kind, inject('tarballs').server], env)
 
   const shared = {
+    'prerender.ts': PRERENDER,
     'db.ts': DATABASE,
     'control.ts': CONTROL,
     'session.ts': `export const userIdOf = async (${session[0]}) => /user=(\\w+)/.exec(${session[1]} ?? '')?.[1] ?? null`,
@@ -148,10 +157,11 @@ export async function createApplication(stack: Stack, folder: string) {
       return folderWith({ orders: '[{"id":1,"title":"first","status":"open"}]' })
     },
     hasState: () => existsSync(join(folder, '.respcast')),
-    start(command, variables) {
+    /** @param first The query of its first request. */
+    start(command, variables, first = '') {
       // Nest's development server replaces the build.
       isBuilt &&= command !== stack.dev
-      return startServer(folder, command, { ...env, ...variables })
+      return startServer(folder, command, { ...env, ...variables }, first)
     },
   }
 }
@@ -162,7 +172,7 @@ function blocksOf(sections: readonly string[]) {
 }
 
 /** Runs a command of the framework until the test ends. */
-async function startServer(cwd, command, variables) {
+async function startServer(cwd, command, variables, first) {
   const port = Number(variables.PORT ?? (await freePort()))
   const origin = `http://127.0.0.1:${port}`
   const env = { HOST: '127.0.0.1', ORIGIN: origin, ...variables, PORT: `${port}` }
@@ -193,14 +203,15 @@ async function startServer(cwd, command, variables) {
         ...init,
       })
     ).text()
-  const ready = () => expect.poll(() => post('/api/control'), PATIENCE).toContain('done')
+  const ready = (query = '') =>
+    expect.poll(() => post(`/api/control?${query}`), PATIENCE).toContain('done')
 
   launch()
   onTestFinished(async ({ task }) => {
     if (task.result?.state === 'fail') console.log(log)
     await stop('SIGKILL')
   })
-  await ready()
+  await ready(first)
   /** @returns When the server began the change, in Unix milliseconds. */
   async function control(query) {
     const answer = await post(`/api/control?${query}`)

@@ -25,3 +25,27 @@ test.each([
   expect(stdout).toContain('3 passed')
   expect(app.hasState()).toBe(!call.includes('testing'))
 })
+
+test('the recipe works with the Fastify adapter', async () => {
+  const { app } = recipe
+  await app.run('npm install --no-audit --no-fund --ignore-scripts @nestjs/platform-fastify')
+  app.edit('src/main.ts', 'create(AppModule', '$&, new FastifyAdapter()')
+  app.edit(
+    'src/main.ts',
+    'import ',
+    "import { FastifyAdapter } from '@nestjs/platform-fastify'\n$&",
+  )
+  app.edit(
+    'src/orders.controller.ts',
+    "Request, Response } from 'express'",
+    "FastifyRequest as Request, FastifyReply as Response } from 'fastify'",
+  )
+  app.edit('src/session.ts', "import('express').Request", "import('fastify').FastifyRequest")
+  app.edit(
+    'src/page.controller.ts',
+    "@Get('orders/:org')",
+    "$& @Header('content-type', 'text/html')",
+  )
+  const { server, DATABASE } = await recipe.deploy()
+  expect(await recipe.expectFeature(server, DATABASE)).toBeDefined()
+})

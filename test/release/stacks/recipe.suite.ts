@@ -4,6 +4,7 @@ import { screenshot } from '../../browser/example.ts'
 import { PATIENCE } from './application.ts'
 import { databaseIn } from './database.ts'
 import { describeFaults } from './faults.suite.ts'
+import { describeJobs } from './jobs.suite.ts'
 import type { Stack } from './stacks.ts'
 import { useApplication } from './tabs.ts'
 
@@ -150,6 +151,7 @@ export function describeRecipe(stack: Stack) {
   })
 
   describeFaults(context)
+  describeJobs(context)
 
   return context
 }

@@ -50,6 +50,12 @@ const sveltekit = (major: number, tsconfig: object, adapt = (text: string) => te
       compilerOptions: { strict: true, skipLibCheck: true },
     }),
     'src/app.html': `<!doctype html><head>${ICON}%sveltekit.head%</head><body data-sveltekit-preload-data="hover"><div>%sveltekit.body%</div></body>`,
+    'src/routes/static/+page.server.ts': `
+      import { prerendered } from '#lib/server/prerender.js'
+      export const prerender = true
+      export const load = async () => ({ text: await prerendered() })`,
+    'src/routes/static/+page.svelte':
+      '<script lang="ts">const { data } = $props()</script>{data.text}',
     'src/routes/api/control/+server.ts': `
       import { control } from '#lib/server/control.js'
       export const POST = async ({ url }) => new Response(await control(url.href))`,
@@ -75,7 +81,7 @@ export const NUXT: Stack = {
   section: 'Nuxt',
   packages: ['nuxt', 'vue', 'vue-router', 'vue-tsc', 'typescript@6'],
   files: {
-    'nuxt.config.ts': `export default defineNuxtConfig({ compatibilityDate: '2025-07-15' })`,
+    'nuxt.config.ts': `export default defineNuxtConfig({ compatibilityDate: '2025-07-15', routeRules: { '/static': { prerender: true } } })`,
     'tsconfig.json': JSON.stringify({
       files: [],
       references: ['app', 'server', 'shared', 'node'].map((part) => ({
@@ -84,6 +90,8 @@ export const NUXT: Stack = {
     }),
     'public/favicon.ico': '',
     'app/app.vue': '<template><NuxtPage /></template>',
+    'app/pages/static.vue': `<script setup lang="ts">const { data } = await useFetch('/api/static')</script><template><p>{{ data }}</p></template>`,
+    'server/api/static.get.ts': 'export default defineEventHandler(prerendered)',
     'server/api/control.post.ts':
       'export default defineEventHandler((event) => control(event.path))',
   },
@@ -109,7 +117,7 @@ export const REACT_ROUTER: Stack = {
       import { reactRouter } from '@react-router/dev/vite'
       export default { plugins: [reactRouter()] }`,
     // The build then runs a server of its own.
-    'react-router.config.ts': `export default { ssr: true, prerender: ['/'] }`,
+    'react-router.config.ts': `export default { ssr: true, prerender: ['/', '/static'] }`,
     'tsconfig.json': JSON.stringify({
       include: ['app/**/*', 'app/.server/**/*', '.react-router/types/**/*'],
       compilerOptions: {
@@ -122,6 +130,10 @@ export const REACT_ROUTER: Stack = {
     'app/root.tsx': `
       import { Outlet, Scripts } from 'react-router'
       export default () => <html><head>${ICON}</head><body><Outlet /><Scripts /></body></html>`,
+    'app/routes/static.tsx': `
+      import { prerendered } from '../.server/prerender.js'
+      export const loader = () => prerendered()
+      export default ({ loaderData }: { loaderData: string }) => <p>{loaderData}</p>`,
     'app/routes/control.ts': `
       import { control } from '../.server/control.js'
       export const action = ({ request }: { request: Request }) => control(request.url)`,
@@ -129,7 +141,10 @@ export const REACT_ROUTER: Stack = {
   serverFolder: 'app/.server',
   session: ['request: Request', "request.headers.get('cookie')"],
   adapt: (text) =>
-    text.replace('] satisfies RouteConfig', "route('api/control', 'routes/control.ts')$&"),
+    text.replace(
+      '] satisfies RouteConfig',
+      "route('api/control', 'routes/control.ts'), route('static', 'routes/static.tsx')$&",
+    ),
   dev: `react-router dev ${ON_PORT}`,
   build: 'react-router build',
   start: 'react-router-serve build/server/index.js',
@@ -150,6 +165,10 @@ export const ASTRO: Stack = {
       compilerOptions: { types: ['node'] },
     }),
     'public/favicon.ico': '',
+    'src/pages/static.astro': `---
+      import { prerendered } from '../server/prerender.js'
+      export const prerender = true
+      \n---\n<p>{await prerendered()}</p>`,
     'src/pages/api/control.ts': `
       import { control } from '../../server/control.js'
       export const POST = async ({ url }: { url: URL }) => new Response(await control(url.href))`,

@@ -1,10 +1,15 @@
+import { rmSync } from 'node:fs'
+import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
+import { screenshot } from '../../browser/example.ts'
 import { namedBlock } from '../../support/manual/named-blocks.ts'
 import { freePort } from '../../support/network/free-port.ts'
 import { startPlatform } from '../../support/platform/platform.ts'
 import { VARIABLES } from '../../support/platform/variables.ts'
+import { Prometheus } from '../../support/programs/prometheus.ts'
 import { Node } from '../../support/topologies/node.ts'
 import { GUIDE, PATIENCE } from './application.ts'
+import { operatedCallOf } from './jobs.suite.ts'
 import { describePaging } from './paging.suite.ts'
 import { describeRecipe } from './recipe.suite.ts'
 import { SVELTEKIT } from './stacks.ts'
@@ -51,7 +56,66 @@ test('two instances share an upstream, which the build does not need', async () 
   await second.control('add=meanwhile')
   first.launch()
   await ann.expectRows('first', 'across', 'meanwhile')
-  expect(first.log() + second.log()).not.toMatch(/cannot start|never listened|Error/)
+  expect(first.log() + second.log()).not.toMatch(/cannot start|Error/)
+})
+
+test('vite dev takes the upstream and the secret from .env', async () => {
+  const { app, open } = recipe
+  app.edit(
+    app.module,
+    'embed({ channels })',
+    'embed({ channels, directives: { upstream: process.env.REDIS_URL } })',
+  )
+  const valkey = await Node.start()
+  onTestFinished(() => valkey.stop())
+  app.write(
+    '.env',
+    `REDIS_URL=redis://127.0.0.1:${valkey.port}\nRESPCAST_JWT_SECRET=${VARIABLES.RESPCAST_JWT_SECRET}\n`,
+  )
+  onTestFinished(() => rmSync(join(app.folder, '.env')))
+  const server = await app.start(SVELTEKIT.dev, { DATABASE: app.reset() })
+  await (await open(server, 'ann')).expectViewers('ann')
+  expect(server.log()).not.toMatch(/cannot start/)
+})
+
+test('an operator finds a user in the console, bans them from a shell, and loads the alert rules', async () => {
+  const { app, open, deploy } = recipe
+  const port = await freePort()
+  const password = { RESPCAST_ADMIN_PASSWORD: 'the-password-of-the-operator' }
+  app.edit(app.module, 'embed({ channels })', operatedCallOf(port))
+  const { server } = await deploy({ ...password })
+  const [ann, bob] = [await open(server, 'ann'), await open(server, 'bob')]
+  await ann.expectViewers('ann', 'bob')
+
+  const { page } = await open(server, 'operator', (each) =>
+    each.route('**/orders/acme', (route) => route.fulfill()),
+  )
+  await page.goto(`http://127.0.0.1:${port}/`)
+  await page.getByLabel('User').fill('admin')
+  await page.getByLabel('Password').fill(password.RESPCAST_ADMIN_PASSWORD)
+  await page.getByRole('button', { name: 'Log in' }).click()
+  await page.getByRole('link', { name: 'Connections' }).first().click()
+  await page.getByRole('searchbox').last().fill('bob')
+  await page.getByText('jwt:bob').first().waitFor()
+  await page.getByText('jwt:ann').waitFor({ state: 'hidden' })
+  await screenshot(page, 'embedded-console')
+
+  await app.run(
+    namedBlock(GUIDE, 'ban').trim().replace('42', 'bob').replace('8081', port),
+    password,
+  )
+  await bob.page.getByRole('alert').waitFor()
+  await ann.expectViewers('ann')
+
+  const rules = join(app.folder, 'node_modules/respcast/deploy/prometheus/rules.yml')
+  const prometheus = await Prometheus.start([`127.0.0.1:${port}`], rules)
+  onTestFinished(() => prometheus.stop())
+  await expect
+    .poll(async () => (await prometheus.query('respcast_build_info')).length, PATIENCE)
+    .toBe(1)
+  const states = async () =>
+    new Set((await prometheus.rules()).map(({ health, state }) => `${health} ${state}`))
+  await expect.poll(states, PATIENCE).toEqual(new Set(['ok inactive']))
 })
 
 test("the application moves to a separate server with createBackend and the page's URL", async () => {

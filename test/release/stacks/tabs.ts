@@ -23,7 +23,7 @@ export function useApplication(stack: Stack) {
     await app.ensureBuilt()
     const DATABASE = app.reset()
     const server = await app.start(stack.start, { DATABASE, NODE_ENV: 'production', ...variables })
-    return { server, database: databaseIn(DATABASE) }
+    return { server, DATABASE, database: databaseIn(DATABASE) }
   }
 
   /** A tab of a user. @param prepare Runs before it loads the orders. */
