@@ -61,7 +61,7 @@ for (const outDir of ['./dist/cjs', './dist/cjs/web']) {
           intro: outDir.endsWith('web') ? GLOBALS : `${GLOBALS}\n${CRYPTO}`,
           entryFileNames: '[name].cjs',
           chunkFileNames: 'chunks/[name].cjs',
-          paths: (id) => (id.endsWith(CONSOLE) ? `../..${CONSOLE}` : id),
+          paths: (id) => (id.endsWith(CONSOLE) ? `..${CONSOLE}` : id),
           minifyInternalExports: false,
           comments: { jsdoc: false },
         },

@@ -19,7 +19,7 @@ export function operatorDefaults(
   const defaults = new Defaults(given, env, onMistake, 'option', 'the embedding application')
   const isWanted = {
     admin: defaults.isSet('admin-port') && given.integer('admin-port') > 0,
-    backend: given.boolean('http-api'),
+    backend: given.boolean('http-api') && admitsBackend(given, env),
   }
   defaults.set({ 'admin-port': '0' })
   if (given.text('aclfile') !== '') return defaults.statements
@@ -39,4 +39,11 @@ export function operatorDefaults(
   if (added.length > 0)
     defaults.add('upstream-local-users', [...given.list('upstream-local-users'), ...added])
   return defaults.statements
+}
+
+/** Otherwise the password in the variable is that of another user. */
+function admitsBackend(given: Settings, env: Environment): boolean {
+  const users = given.list('http-api-users')
+  const isNamed = (env['RESPCAST_USERNAME'] || 'backend') === 'backend'
+  return isNamed && (users.length === 0 || users.includes('backend'))
 }

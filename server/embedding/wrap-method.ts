@@ -1,22 +1,20 @@
-import type { Server } from 'node:http'
-
 type Method = (...args: unknown[]) => unknown
 
-/** Wraps a method of one server. @returns A function that undoes this, and keeps any wrapper that was added later. */
-export function wrapMethod(
-  server: Server,
-  name: 'emit' | 'close' | 'closeIdleConnections',
+/** Wraps a method of one object. @returns A function that undoes this, and keeps any wrapper that was added later. */
+export function wrapMethod<Target extends object>(
+  target: Target,
+  name: keyof Target,
   wrapper: (original: Method, args: unknown[]) => unknown,
 ): () => void {
-  const own = Object.getOwnPropertyDescriptor(server, name)
-  const original = (server[name] as Method).bind(server)
+  const own = Object.getOwnPropertyDescriptor(target, name)
+  const original = (target[name] as Method).bind(target)
   let isActive = true
   const value: Method = (...args) => (isActive ? wrapper(original, args) : original(...args))
-  Object.defineProperty(server, name, { value, configurable: true, writable: true })
+  Object.defineProperty(target, name, { value, configurable: true, writable: true })
   return () => {
     isActive = false
-    if (server[name] !== value) return
-    if (own) Object.defineProperty(server, name, own)
-    else Reflect.deleteProperty(server, name)
+    if (target[name] !== value) return
+    if (own) Object.defineProperty(target, name, own)
+    else Reflect.deleteProperty(target, name)
   }
 }

@@ -69,8 +69,8 @@ export const CONNECTION_DIRECTIVES: readonly DirectiveName[] = [
   'include',
 ]
 
-const AT_URL = `At a URL, the login is RESPCAST_USERNAME (backend by default) with RESPCAST_PASSWORD. If the URL ends in /admin, it is
-  admin with RESPCAST_ADMIN_PASSWORD. tail and doctor mint their tokens with RESPCAST_JWT_SECRET.`
+const AT_URL = `At a URL, the login is RESPCAST_USERNAME (backend by default) with RESPCAST_PASSWORD. If that is not set, or the URL
+  ends in /admin, it is admin with RESPCAST_ADMIN_PASSWORD. tail and doctor mint their tokens with RESPCAST_JWT_SECRET.`
 
 /** Help on what these commands have in common. */
 export const CONNECTING: readonly string[] = [

@@ -73,10 +73,11 @@ function isOwnServer(text: string, invocation: Invocation): boolean {
   if (/^(redis|valkey)s?:$/.test(url.protocol)) return true
   // These are the variables of `--platform`, which has no RESP port.
   if (process.env['RESPCAST_CHANNELS']) return false
-  // That is the login of an embedded server's admin listener.
-  if (process.env['RESPCAST_ADMIN_PASSWORD'] && !process.env['RESPCAST_USERNAME']) return false
   const { config } = localConfiguration(invocation, () => {})
   const port = Number(url.port || (/^(http|ws)s:$/.test(url.protocol) ? 443 : 80))
+  // That is the login of an embedded server, which has no configuration here.
+  const hasAdmin = Boolean(process.env['RESPCAST_ADMIN_PASSWORD']) && !config.isConfigured
+  if (hasAdmin && port === config.integer('admin-port')) return false
   const hasResp = config.integer('port') !== 0 || config.integer('tls-port') !== 0
   return hasResp && [config.integer('http-port'), config.integer('admin-port')].includes(port)
 }

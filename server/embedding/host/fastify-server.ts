@@ -4,25 +4,31 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import type { Server } from 'node:http'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
+import { wrapMethod } from '../wrap-method.ts'
 import { BOUND } from './listener.ts'
 
-/** Unlike a hook, it sees `inject` in every scope. */
+/** For an `inject` that was called before this module was loaded. */
 const REQUESTS = 'tracing:fastify.request.handler:start'
 
-/** By an application's server: resolves when its `listen` is called. */
-const listenCalls = new WeakMap<Server, Promise<void>>()
+/** By an application's server: resolves when its `listen` or `inject` is called. */
+const firstCalls = new WeakMap<Server, Promise<void>>()
 
-// `listen` runs plugins and `onReady` hooks before it binds, and those may await a publish. So it is watched from the creation on.
+// Both run plugins and hooks first, which may await a publish. So they are watched from the application's creation on.
 subscribe('fastify.initialization', (message) => {
-  const { fastify } = message as { readonly fastify: FastifyInstance }
-  const { promise, resolve } = Promise.withResolvers<void>()
-  listenCalls.set(fastify.server, promise)
-  const listen = fastify.listen.bind(fastify)
-  fastify.listen = ((...args: Parameters<typeof listen>) => {
-    resolve()
-    return listen(...args)
-  }) as typeof listen
+  void firstCallOf((message as { readonly fastify: FastifyInstance }).fastify)
 })
+
+function firstCallOf(scope: FastifyInstance): Promise<void> {
+  const known = firstCalls.get(scope.server)
+  if (known) return known
+  let root = scope
+  while (!Object.hasOwn(root, 'listen')) root = Reflect.getPrototypeOf(root) as FastifyInstance
+  const { promise, resolve } = Promise.withResolvers<void>()
+  for (const name of ['listen', 'inject'] as const)
+    wrapMethod(root, name, (original, args) => (resolve(), original(...args)))
+  firstCalls.set(scope.server, promise)
+  return promise
+}
 
 /** Calls `onServer` when the application is about to listen, listens, or handles a request. */
 export function watchForServer(app: FastifyInstance, onServer: () => void): void {
@@ -40,5 +46,5 @@ export function watchForServer(app: FastifyInstance, onServer: () => void): void
   }
   for (const name of [BOUND, REQUESTS]) subscribe(name, onMessage)
   app.addHook('onClose', async () => end())
-  void listenCalls.get(app.server)?.then(found)
+  void firstCallOf(app).then(found)
 }

@@ -4,6 +4,7 @@
 import { formatPosition } from '../../../shared/protocol/position.ts'
 import { BackendError } from '../../../shared/operations/error.ts'
 import type { CallOptions } from '../../../shared/operations/methods.ts'
+import { stoppedError } from '../../api/in-process.ts'
 import { keepProcessAlive, systemClock, type Timer } from '../../base/clock.ts'
 import type { LineLog } from '../../base/log.ts'
 import type { Gateway } from '../../gateway.ts'
@@ -20,7 +21,7 @@ const FOLDER_WAIT_MS = 5_000
 const FOLDER_POLL_MS = 50
 
 type Phase =
-  /** The process has had no server. Calls go to the job's gateway, or wait. */
+  /** The process has had no server. Calls wait for one, or for the job's gateway to join the fleet. */
   | { readonly name: 'dormant' }
   /** Calls wait. */
   | { readonly name: 'starting' }
@@ -29,8 +30,11 @@ type Phase =
   | { readonly name: 'failed'; readonly error: unknown }
   | { readonly name: 'running' }
   | { readonly name: 'stopped' }
+  /** It was closed before it ran. */
+  | { readonly name: 'cancelled' }
 
 interface WaitingCall {
+  /** Passes it to the gateway that takes calls now. */
   run(): void
   fail(error: unknown): void
 }
@@ -97,8 +101,12 @@ export class Starter {
     if (this.#phase.name !== 'dormant' || this.#stopping) return
     this.#enter({ name: 'starting' })
     const sinceMs = systemClock.monotonicMs()
-    const handedOver = this.#parts.job?.stop() ?? Promise.resolve()
-    this.#attempt = handedOver.then(() => this.#try(sinceMs + FOLDER_WAIT_MS))
+    const { gateway, job } = this.#parts
+    this.#attempt = Promise.resolve(job?.settled()).then(() => this.#try(sinceMs + FOLDER_WAIT_MS))
+    // It stays until this gateway records history, or a loop that reads through it would get a gap.
+    void Promise.allSettled([this.started.then(() => gateway.core.startup.pending)]).then(() =>
+      job?.stop(),
+    )
   }
 
   /** Waits for the attempt in flight, if there is one. @throws The error of {@link started}. */
@@ -113,11 +121,12 @@ export class Starter {
     options: CallOptions = {},
   ): Promise<Result> {
     const phase = this.#phase
-    const { job, methods } = this.#parts
+    const { job } = this.#parts
     if ('error' in phase) return Promise.reject(unavailableError(phase.error))
-    if (phase.name === 'dormant' && job && !this.#stopping) return job.call(run)
-    const runNow = async (): Promise<Result> => run(methods)
-    return this.isDirect ? runNow() : this.#wait(runNow, options)
+    if (this.isClosed && !this.isDirect) return Promise.reject(stoppedError())
+    if (this.isDirect || (phase.name === 'dormant' && job?.hasJoined)) return this.#run(run)
+    if (phase.name === 'dormant') job?.join(() => this.#releaseToJob())
+    return this.#wait(() => this.#run(run), options)
   }
 
   /** Resolves with true when a page's request can be served, or with false if the gateway is unavailable. */
@@ -133,10 +142,13 @@ export class Starter {
 
   async #stop(): Promise<void> {
     const { gateway, job } = this.#parts
-    await Promise.all([this.#attempt, job?.stop()])
+    await this.#attempt
     this.#retry?.cancel()
-    if (this.#phase.name === 'dormant') for (const call of this.#waiting) call.fail(noServerError())
-    if (this.#phase.name !== 'failed') this.#enter({ name: 'stopped' })
+    // A job may close without awaiting its calls. With an upstream, they can still succeed.
+    if (this.#phase.name === 'dormant') for (const call of this.#waiting) this.#giveUp(call)
+    if (this.#phase.name !== 'failed')
+      this.#enter({ name: this.#phase.name === 'running' ? 'stopped' : 'cancelled' })
+    await job?.stop()
     await gateway.stop()
   }
 
@@ -173,8 +185,24 @@ export class Starter {
     this.#phase = phase
     for (const call of this.#waiting) {
       if ('error' in phase) call.fail(unavailableError(phase.error))
+      else if (phase.name === 'cancelled') call.fail(stoppedError())
       else if (this.isDirect) call.run()
     }
+  }
+
+  async #run<Result>(run: (methods: RespcastMethods) => Result | Promise<Result>): Promise<Result> {
+    const { job, methods } = this.#parts
+    return job && !this.isDirect ? job.call(run) : run(methods)
+  }
+
+  #releaseToJob(): void {
+    if (this.#phase.name === 'dormant') for (const call of this.#waiting) call.run()
+  }
+
+  /** Ends the wait for a server. A job's gateway that has not joined answers with the reason. */
+  #giveUp(call: WaitingCall): void {
+    if (this.#parts.job) call.run()
+    else call.fail(noServerError())
   }
 
   #wait<Result>(run: () => Promise<Result>, { signal, timeoutMs }: CallOptions): Promise<Result> {
@@ -191,7 +219,7 @@ export class Starter {
       }
       const onAbort = (): void => call.fail(signal?.reason)
       const onTimeout = (): void => {
-        if (this.#phase.name === 'dormant') call.fail(noServerError())
+        if (this.#phase.name === 'dormant') this.#giveUp(call)
         else if (timeoutMs !== undefined) call.fail(timeoutError(timeoutMs))
       }
       // Otherwise a script would exit with success.

@@ -89,6 +89,34 @@ describe.each(WAYS)('with %s', (way) => {
     ])
   })
 
+  test('calls directly before and after listen succeed on an empty upstream', async () => {
+    const { directives } = await deployment()
+    const program = `
+      void respcast.publish('room:1', 1)
+      void listen()
+      await respcast.publish('room:1', 2)
+      print((await respcast.history('room:1', { order: 'asc' })).messages.map(({ payload }) => payload))
+      close()`
+    const result = await project(way, onTestFinished).job(program, directives, SECRET)
+    expect(result).toMatchObject({ code: 0, printed: [['1', '2']] })
+  })
+
+  test('a loop that begins long before the only instance listens gets no gap', async () => {
+    const { directives } = await deployment()
+    const { site } = project(way, onTestFinished)
+    const first = await site(GRACEFUL, directives, SECRET)
+    await ready(first)
+    await first.stop()
+    const program = `
+      void (async () => { for await (const { payload } of respcast.consume('room:1')) console.log('got', payload) })()
+      await respcast.position('room:1')
+      await sleep(500)`
+    const second = await site(program, directives, SECRET)
+    await second.call('publish', 'room:1', 1)
+    await second.says('got 1')
+    expect(second.log()).toBe('')
+  })
+
   test.each([
     [
       'closes its server beside a metrics server',

@@ -1,8 +1,10 @@
 import { once } from 'node:events'
 import { createServer } from 'node:net'
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { findRemote } from '../../../server/cli/remote/url.ts'
 import { configOf } from '../../../server/embedding/config.ts'
 import { defineChannels } from '../../../server/library/index.ts'
+import { workingFolder } from '../../support/application/attached.ts'
 import { GRACEFUL, project, WAYS } from '../../support/application/embedding-process.ts'
 import { freePort } from '../../support/network/free-port.ts'
 import { respcast } from '../../support/process.ts'
@@ -101,6 +103,30 @@ test("the administrator cannot stop Respcast, nor log in on the site's port", as
     '-NOPERM',
   ])
 })
+
+test.each([
+  [{ RESPCAST_USERNAME: 'job' }, {}],
+  [{}, { 'http-api-users': 'job' }],
+])("with %j and %j, another user's password makes no user backend", (variables, directives) => {
+  onTestFinished(() => void vi.unstubAllEnvs())
+  for (const [name, value] of Object.entries({ RESPCAST_PASSWORD: 'short', ...variables }))
+    vi.stubEnv(name, value)
+  expect(configOf({ directives: { 'http-api': true, ...directives } }).lines('user')).toEqual([])
+})
+
+test.each([
+  ['http://127.0.0.1:8081', true],
+  ['http://127.0.0.1:8080/respcast', true],
+  ['http://127.0.0.1:8080', false],
+])(
+  "with the administrator's password and no configuration, %s is used over HTTP: %s",
+  (RESPCAST_URL, isUsed) => {
+    workingFolder()
+    onTestFinished(() => void vi.unstubAllEnvs())
+    for (const [name, value] of Object.entries({ RESPCAST_URL, ...ADMIN })) vi.stubEnv(name, value)
+    expect(findRemote({ argv: [] }) !== undefined).toBe(isUsed)
+  },
+)
 
 test('a port in use is logged, spares the pages, and is opened when it is free', async () => {
   const other = createServer()

@@ -113,11 +113,29 @@ describe.concurrent.for(WAYS)('with %s', (way) => {
   )
 })
 
+test.concurrent('calls that wait for the folder fail when the process closes', async ({
+  expect,
+  onTestFinished,
+}) => {
+  const { site, job } = project('attach', onTestFinished)
+  await (await site()).page()
+  const { printed } = await job(`await listen()
+    const calls = [respcast.publish('room:1', 1), respcast.token('ann', {})].map(outcomeOf)
+    await sleep(200)
+    close()
+    print((await Promise.all(calls)).map(({ code }) => code))`)
+  expect(printed).toEqual([['STOPPED', 'STOPPED']])
+})
+
 describe.concurrent('the plugin starts', () => {
   const PUBLISH = "print(await app.respcast.publish('room:1', 1))"
   test.for([
     ['for a call in onReady', `app.addHook('onReady', async () => ${PUBLISH}); await listen()`],
     ['with app.server.listen()', `await app.ready(); server.listen(address); ${PUBLISH}`],
+    [
+      'with app.inject(), for a hook',
+      `app.get('/a', { preHandler: async () => ${PUBLISH} }, () => 'ok'); await app.inject('/a')`,
+    ],
     ['with app.inject()', `app.get('/a', async () => (${PUBLISH}, 'ok')); await app.inject('/a')`],
   ])('%s', async ([, program], { expect, onTestFinished }) => {
     const result = await project('plugin', onTestFinished).job(
