@@ -240,14 +240,15 @@ test('parts that serve peers write no line that is not sampled, but for their ow
       'pubsub/options.ts',
       // Once, at start.
       'embedding/host/routes.ts',
-      'embedding/state.ts',
+      'embedding/start/state.ts',
       'embedding/migrate/working-folder.ts',
       'embedding/migrate/new-folder.ts',
-      'embedding/unreachable.ts',
+      'embedding/start/admin-listener.ts',
+      'embedding/start/starter.ts',
       'embedding/generated-secret.ts',
       // Once, for a proxy that is not trusted, and for a slow close.
       'http/proxy/trust.ts',
-      'embedding/mount.ts',
+      'embedding/start/stop.ts',
       // Once for each hook that the application adds.
       'embedding/create-handle.ts',
       // Of the servers upstream, which are not strangers: each problem once, and each connection that is lost.
