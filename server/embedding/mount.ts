@@ -108,7 +108,11 @@ function decorate(
     const isHidden = gateway.core.config.boolean('hide-user-data-from-log')
     visibleLog.warn({ cause: shown(String(cause), isHidden) }, text)
   })
-  const deferred = deferredMethods(methods, starter, report)
+  const deferred = {
+    ...deferredMethods(methods, starter, report),
+    // A configured secret is no part of the state.
+    ...(generatedSecretOf(config) === undefined && { token: methods.token }),
+  }
   const reportLoss = lossReportOf(gateway.core, visibleLog)
   // The application states the type: see `Register`.
   const typed = families ? withChannels(deferred, families, reportLoss) : deferred

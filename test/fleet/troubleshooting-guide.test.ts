@@ -539,20 +539,12 @@ const CAUSES: Record<string, ((project: Project) => void | Promise<void>)[]> = {
       expect(await project.admin('PUBLISH', 'news:all', 'hello')).toContain('(integer) 0')
     },
   ],
-  'A job starts its own server': [
-    async (project) => {
-      await project.app({ mistake: 'is a job' })
-    },
-    async (project) => {
-      await project.app({ cwd: project.dir })
-      await project.app({ cwd: project.dir, mistake: 'is a job' })
-    },
-  ],
   'Several processes have no upstream': [
     async (project) => {
       const env = { RESPCAST_JWT_SECRET: SECRET }
-      await project.app({ env })
+      await project.app({ env, cwd: project.dir })
       await project.visit().becomes('live')
+      await project.app({ env, cwd: project.dir })
       await project.app({ env })
     },
   ],

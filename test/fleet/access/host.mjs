@@ -4,7 +4,7 @@ import { respcast } from 'respcast'
 
 const [file, httpPort, controlPort] = process.argv.slice(2)
 const app = fastify()
-await app.register(respcast, { file })
+await app.register(respcast, { file, directives: { 'admin-port': 0 } })
 await app.listen({ host: '127.0.0.1', port: Number(httpPort) })
 
 const control = fastify()

@@ -37,7 +37,7 @@ describe('the receiver count', () => {
     const { url } = await startUpstream()
     const directives = { upstream: url, port: 0, history: 'room:*', dir: folderWith() }
     await app.register(respcast, { directives })
-    await app.ready()
+    await app.listen({ port: 0, host: '127.0.0.1' })
     return app.respcast
   }
 

@@ -30,7 +30,7 @@ test('an application publishes from its first moment to its last, in order and r
     respcast.publish('room:1', '1'),
     respcast.spublish('shard', 'x'),
     respcast.publish('room:1', '2'),
-    app.ready(),
+    app.listen({ port: 0, host: '127.0.0.1' }),
   ])
   await Promise.all([respcast.publish('room:1', '4'), app.close()])
   expect(await recorded(await fleet.add('a', { directives: RULES }))).toEqual(['1', '2', '3', '4'])

@@ -27,7 +27,10 @@ const STEPS = thirty((at) => [
 /** A page that was rendered with the stored messages, and routes behind `express.json()`. */
 async function open(initial, { limit = '100kb', ...options } = {}) {
   const app = hostApplication()
-  await embedIn(app, { directives: { history: 'answer:* count 20000 age 600 bytes 4mb' } })
+  await embedIn(app, {
+    testing: true,
+    directives: { history: 'answer:* count 20000 age 600 bytes 4mb' },
+  })
   const token = await app.respcast.token('42', { subscribe: [answerChannels('42')] })
   const client = connectBrowser(`ws://127.0.0.1:${(await serve(app)).port}/ws`, { token })
   onTestFinished(() => client.close())

@@ -190,7 +190,7 @@ test.each([
     /history answer:\* count/,
     async () => {
       const app = hostApplication()
-      await embedIn(app)
+      await embedIn(app, { testing: true })
       return app.respcast
     },
   ],

@@ -19,7 +19,9 @@ test('a ban closes a page, and is audited as the application', async () => {
 })
 
 test('publish takes an id or a batch, also during a long poll', async () => {
-  const { respcast } = await start()
+  const app = await start()
+  await serve(app)
+  const { respcast } = app
   const poll = respcast.read({ other: '0' }, { waitMs: 60_000 })
   for (let i = 0; i < 2; i++) expect(await respcast.publish('room', 'a', { id: '1' })).toBe(0)
   const batch = ['room', 'other'].map((channel) => ({ channel, payload: Buffer.from('b') }))
@@ -33,6 +35,7 @@ test('publish takes an id or a batch, also during a long poll', async () => {
 
 test('a call ends with a typed error, or with the reason of its signal', async () => {
   const app = await start()
+  await serve(app)
   const read = (options) => app.respcast.read({ room: '$' }, { waitMs: 60_000, ...options })
   await expect(read({ wait: 1 })).rejects.toBeInstanceOf(BackendError)
   await expect(read({ timeoutMs: 5 })).rejects.toMatchObject({ code: 'TIMEOUT' })
@@ -50,7 +53,7 @@ test('works in the hooks of the start and the stop', async () => {
   const results = []
   app.addHook('onReady', async () => void results.push(await app.respcast.ban('42')))
   app.addHook('onClose', async () => void results.push(await app.respcast.unban('42')))
-  await app.ready()
+  await serve(app)
   await app.close()
   expect(results).toMatchObject([{ sessions: 0 }, { lifted: 1 }])
 })

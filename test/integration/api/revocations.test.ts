@@ -7,6 +7,7 @@ import { embedIn, hostApplication } from '../../support/application/host-applica
 async function start(directives: Record<string, string> = {}) {
   const app = hostApplication()
   await embedIn(app, { directives })
+  await app.listen({ port: 0, host: '127.0.0.1' })
   return app
 }
 

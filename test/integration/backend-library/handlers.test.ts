@@ -37,7 +37,7 @@ const HANDLERS = {
   },
   async answerRoutes(onError) {
     const app = hostApplication()
-    await embedIn(app, { directives: { history: 'answer:* count 100' } })
+    await embedIn(app, { testing: true, directives: { history: 'answer:* count 100' } })
     await app.ready()
     const { handler, drain } = answerRoutes(app.respcast, {
       user: () => 'ann',

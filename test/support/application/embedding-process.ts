@@ -63,7 +63,7 @@ export const GRACEFUL = "process.once('SIGTERM', close)"
 
 /** A working folder for the processes of one application. @param onEnd The test's own `onTestFinished`. */
 export function project(way, onEnd) {
-  const folder = folderWith()
+  const folder = folderWith({}, onEnd)
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'), 'junction')
   let programs = 0
 

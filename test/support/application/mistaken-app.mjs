@@ -65,8 +65,5 @@ app.delete('/members/:user', ({ params }, response) => {
   response.end()
 })
 
-if (mistake === 'is a job') await respcast.publish('room:7', { text: 'done' })
-else {
-  const listener = mistake === 'app.listen' ? app : server
-  listener.listen(port, '127.0.0.1', () => console.log('listening'))
-}
+const listener = mistake === 'app.listen' ? app : server
+listener.listen(port, '127.0.0.1', () => console.log('listening'))

@@ -52,6 +52,13 @@ describe.concurrent.for(WAYS)('with %s', (way) => {
     expect([result, files()]).toEqual([{ code: 0, errors: '', printed }, []])
   })
 
+  test('a script mints a token with a configured secret', async ({ expect, onTestFinished }) => {
+    const { job, files } = project(way, onTestFinished)
+    const secret = { RESPCAST_JWT_SECRET: 'the-secret-of-all-processes-0123456789' }
+    const result = await job("print(await respcast.token('ann', {}))", {}, secret)
+    expect([result.code, result.printed, files()]).toEqual([0, [expect.stringMatching(/^ey/)], []])
+  })
+
   test('calls and loops wait for the server, and keep their order', async ({
     expect,
     onTestFinished,

@@ -1,4 +1,3 @@
-import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fastify } from 'fastify'
@@ -34,7 +33,6 @@ async function separate(directives) {
 async function attached(directives) {
   const { start, warnings } = workingFolder()
   const { server } = await start(directives)
-  await once(server.listen(0, '127.0.0.1'), 'listening')
   return { port: server.address().port, path: '/respcast/ws', warnings }
 }
 
