@@ -2,7 +2,6 @@ import { Server as TlsServer } from 'node:tls'
 import type { FastifyInstance } from 'fastify'
 import { RespcastError } from '../base/errors.ts'
 import { loadSources, type LoadedConfig } from '../config/load.ts'
-import { listensOnTcp } from '../config/listeners.ts'
 import { optionStatements } from '../config/options.ts'
 import type { Statement } from '../config/parse.ts'
 import { checkRoutes } from '../config/routes.ts'
@@ -27,7 +26,12 @@ const TESTING = {
 }
 
 /** What a process without an HTTP server overrides. It must not decide what a new namespace begins with. */
-const JOB = { 'admin-port': '0', 'acl-autosave': 'no', 'upstream-create-namespace': 'no' }
+const JOB = {
+  port: '0',
+  'admin-port': '0',
+  'acl-autosave': 'no',
+  'upstream-create-namespace': 'no',
+}
 
 /** Reads the options, and rejects what an embedded server cannot do. @throws RespcastError `ERR_CONFIG` */
 export function checkedConfigOf(options: EmbedOptions, app: FastifyInstance): Config {
@@ -75,9 +79,10 @@ export function jobConfigOf(options: EmbedOptions): Config {
   return configOf(options, JOB)
 }
 
-/** Reports whether Redis clients can connect. */
+/** Reports whether the application has asked for a listener for Redis clients. The default port says nothing about a process. */
 export function hasRedisPort(config: Settings): boolean {
-  return listensOnTcp(config) || config.text('unixsocket') !== ''
+  const hasPort = config.integer('port') > 0 && config.source('port').kind !== 'default'
+  return hasPort || config.integer('tls-port') > 0 || config.text('unixsocket') !== ''
 }
 
 /**

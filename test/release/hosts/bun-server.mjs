@@ -40,8 +40,8 @@ app.post('/remove', async (c) => {
   return c.json(await respcast.recheck('ann'))
 })
 
-// No page can be connected yet, so only history delivers this.
-if (process.env.MISSED) await respcast.publish('room:7', process.env.MISSED)
+// It runs with the start, before any page is admitted, so only history delivers it.
+if (process.env.MISSED) void respcast.publish('room:7', process.env.MISSED)
 server.listen(port, '127.0.0.1')
 process.once('SIGTERM', () => {
   server.close(() => process.exit())

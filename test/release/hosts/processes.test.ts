@@ -52,14 +52,15 @@ test('two pm2 processes with an upstream both serve, also after a reload', async
   expect(await list()).toMatchObject([1, 2].map(() => ({ status: 'online', restart_time: 1 })))
 })
 
-test('without an upstream, the second pm2 process exits and says so', async () => {
+test('without an upstream, the second pm2 process says so, and takes over when the first stops', async () => {
   const app = await guideApplication({}, installed)
   const { pm2, list } = pm2In(app.folder)
   await pm2('start server.mjs -i 2 --no-autorestart')
-  const ended = async () => (await list()).filter(({ status }) => status !== 'online')
-  await expect.poll(ended, PATIENCE).toMatchObject([{ status: 'stopped' }])
-  expect(readFileSync((await ended())[0].pm_err_log_path, 'utf8')).toContain('the same upstream')
-  await app.started()
+  const isWaiting = ({ pm_err_log_path: path }) =>
+    readFileSync(path, 'utf8').includes('the same upstream')
+  await expect.poll(async () => (await list()).filter(isWaiting), PATIENCE).toHaveLength(1)
+  await pm2(`stop ${(await list()).find((each) => !isWaiting(each)).pm_id}`)
+  await expect.poll(() => app.post('/news', { text: 'a' }), PATIENCE).toEqual({ receivers: 0 })
   for (let count = 0; count < 40; count++)
     expect(await app.post('/news', { text: 'a' })).toEqual({ receivers: 0 })
 })

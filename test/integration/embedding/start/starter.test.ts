@@ -134,6 +134,21 @@ test.concurrent('calls that wait for the folder fail when the process closes', a
   expect(printed).toEqual([['STOPPED', 'STOPPED']])
 })
 
+test.concurrent('only a Redis port that is set stands for a server', async ({
+  expect,
+  onTestFinished,
+}) => {
+  const program = (directives) => `
+    const other = await attach(createServer(), { directives: ${JSON.stringify(directives)} })
+    const call = outcomeOf(other.publish('a', 'b'))
+    await sleep(200)
+    await other.close()
+    print(await call)`
+  const { job } = project('attach', onTestFinished)
+  expect((await job(program({}))).printed).toMatchObject([{ code: 'ERR_NO_SERVER' }])
+  expect((await job(program({ port: await freePort() }))).printed).toEqual([0])
+})
+
 describe.concurrent('the plugin starts', () => {
   const PUBLISH = "print(await app.respcast.publish('room:1', 1))"
   test.for([
