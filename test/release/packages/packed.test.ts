@@ -151,7 +151,7 @@ describe('the installed packages', () => {
       import * as react from 'respcast-client/react'
       const app = fastify()
       await app.register(respcast, { directives: { port: '0', 'http-bind': '127.0.0.1' } })
-      await app.ready()
+      await app.listen({ port: 0, host: '127.0.0.1' })
       console.log(await app.respcast.publish('news', 'hello'), typeof connect, typeof useChannel)
       import { respcast as plugin } from 'respcast-client/vue'
       import { channel } from 'respcast/svelte'

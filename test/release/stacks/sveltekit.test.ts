@@ -132,8 +132,9 @@ test("the application moves to a separate server with createBackend and the page
   app.edit(app.module, 'embed(', 'createBackend(')
   app.edit('src/routes/orders/[org]/+page.svelte', "'/respcast'", `'${platform.url}'`)
   const DATABASE = app.reset()
-  for (const command of [...SVELTEKIT.check, SVELTEKIT.build]) await app.run(command)
   const env = { ...VARIABLES, DATABASE, RESPCAST_URL: platform.url, PORT: port }
+  // The prerendered page asks the server for its position.
+  for (const command of [...SVELTEKIT.check, SVELTEKIT.build]) await app.run(command, env)
   const server = await app.start('node build', env)
   await recipe.expectFeature(server, DATABASE)
   expect([app.hasState(), /respcast/i.test(server.log())]).toEqual([false, false])
