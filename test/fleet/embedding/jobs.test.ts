@@ -4,6 +4,7 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { upstreamForTest } from '../../compatibility/support/upstream.ts'
 import { GRACEFUL, project, WAYS } from '../../support/application/embedding-process.ts'
 import { freePort } from '../../support/network/free-port.ts'
+import { respcast } from '../../support/process.ts'
 import { callerAt } from '../../support/upstream/gateway-on.ts'
 
 const SECRET = { RESPCAST_JWT_SECRET: 'the-secret-of-all-instances-0123456789' }
@@ -175,4 +176,28 @@ test('a request that SIGTERM cuts off makes the pages of other instances reload'
   await leaving.says('hangs')
   expect((await leaving.stop()).code).toBeNull()
   await expect.poll(() => page.loads, { timeout: 90_000 }).toBeGreaterThan(loads)
+})
+
+test("an operator at one instance reaches another's pages, and the fleet gets no password", async () => {
+  const { directives, registers } = await deployment()
+  const [port, admin] = [
+    await freePort(),
+    { RESPCAST_ADMIN_PASSWORD: 'the-password-of-the-operator' },
+  ]
+  const start = () =>
+    project('embed', onTestFinished).site(
+      GRACEFUL,
+      { ...directives, 'admin-port': port },
+      { ...SECRET, ...admin },
+    )
+  await ready(await start())
+  const page = await (await start()).page()
+  const shell = (...args) =>
+    respcast({ onEnd: onTestFinished }, [...args, '--url', `http://127.0.0.1:${port}`], {
+      env: admin,
+    }).ended
+  expect((await shell('explain', 'ann', 'room:1')).output).toContain('is subscribed')
+  expect(await shell('ban', 'ann')).toMatchObject({ code: 0 })
+  await expect.poll(() => page.room.status).toBe('denied')
+  expect((await registers()).join()).not.toContain('u:admin')
 })
