@@ -182,8 +182,10 @@ export class Gateway {
       await this.#openHttp('admin')
       isOpen = this.#stopping === undefined
     } finally {
-      if (!isOpen) this.#bound.admin.length = 0
-      if (!isOpen) await Promise.all(this.#apps.splice(0).map(({ app }) => app.close()))
+      if (!isOpen) {
+        this.#bound.admin.length = 0
+        await Promise.all(this.#apps.splice(0).map(({ app }) => app.close()))
+      }
     }
     this.core.node.addresses = nodeAddresses(this.core.config, this.#bound)
   }

@@ -100,7 +100,9 @@ export function createTokens(server: TokenHost): Tokens {
   })
   const path = (): string => server.statePath(config.path('token-log-file'))
   const auditPath = (): string => server.statePath(config.path('token-audit-file'))
-  const locks = (): DirectoryLock[] => server.locks.of([path(), auditPath()])
+  // Finding them resolves symbolic links, so they are kept from the start on, when the paths are final.
+  let finalLocks: DirectoryLock[] | undefined
+  const locks = (): DirectoryLock[] => finalLocks ?? server.locks.of([path(), auditPath()])
   // Not the same as `isHeld`, because `history-save` takes the lock too.
   let isTaken = locks().length === 0
   const confirm = async (): Promise<void> => {
@@ -181,6 +183,7 @@ export function createTokens(server: TokenHost): Tokens {
     if (mustBeWritable) for (const each of [audit, commandLog]) await each.open()
   }
   const open = async (readOnly: boolean): Promise<void> => {
+    finalLocks = locks()
     // A worker locks its directory even without an issuer, so that a second server on the same `dir` fails at once.
     const mustBeWritable = (authenticator.enabled || server.worker !== undefined) && !readOnly
     if (mustBeWritable) for (const lock of locks()) await lock.take()
