@@ -1,16 +1,10 @@
-import {
-  bytesOfString,
-  byteString,
-  hasLoneSurrogate,
-  LONE_SURROGATE,
-  utf8ByteString,
-  utf8Length,
-} from '../base/bytes.ts'
+import { bytesOfString, byteString, utf8ByteString } from '../base/bytes.ts'
 import { withBatchIndex, isNotPublished } from '../protocol/texts.ts'
 import type { CommandArgument } from '../protocol/resp/command.ts'
 import { isError, type RespValue } from '../protocol/resp/types.ts'
 import { MAX_BATCH_MESSAGES, MAX_ID_BYTES } from '../protocol/retry-window.ts'
 import { errorPrefix } from '../protocol/error-prefix.ts'
+import { checkFields } from './check.ts'
 import {
   BackendError,
   badArgument,
@@ -53,6 +47,12 @@ const CONTENT = {
 const MESSAGE = object({}, { channel: CHANNEL, ...CONTENT })
 
 type Command = readonly CommandArgument[]
+
+/** A valid message. */
+export interface Content {
+  readonly channel: string
+  readonly content: string | Uint8Array
+}
 
 export const publish = operation({
   summary: 'Publishes a message, or a batch in order.',
@@ -128,27 +128,14 @@ export function exactness(isExact: boolean): { exact?: false } {
 
 /** Validates a message of a batch where the server's validator is not at hand. @throws {BackendError} */
 export function checkMessage(message: unknown, at: number): void {
-  const path = `messages[${at}]`
-  const { properties = {} } = MESSAGE
-  if (!isFields(message)) throw badArgument(path, 'must be an object')
-  for (const [name, value] of Object.entries(message)) {
-    const fail = (problem: string): BackendError => badArgument(`${path}.${name}`, problem)
-    if (!Object.hasOwn(properties, name))
-      throw fail(`is not an argument; expected ${Object.keys(properties).join(', ')}`)
-    const {
-      type,
-      minLength = 0,
-      'x-max-bytes': most = Infinity,
-      'x-expected': expected,
-    } = properties[name] ?? {}
-    if (type === 'integer' ? !Number.isInteger(value) : typeof value !== type)
-      throw fail(`must be ${expected ?? (type === 'integer' ? 'an integer' : `a ${String(type)}`)}`)
-    if (typeof value !== 'string') continue
-    if (value.length < minLength) throw fail('must not be empty')
-    if (hasLoneSurrogate(value)) throw fail(LONE_SURROGATE)
-    if (utf8Length(value) > most) throw fail(`must be at most ${most} bytes`)
-  }
-  commandOf(message, `${path}.`, undefined)
+  checkedContent(message, `messages[${at}].`)
+}
+
+/** The same for any message. @param path Precedes an argument's name in errors. @throws {BackendError} */
+export function checkedContent(message: unknown, path: string): Content {
+  if (!isFields(message)) throw badArgument(path.slice(0, -1), 'must be an object')
+  checkFields(MESSAGE, message, path)
+  return contentOf(message, path)
 }
 
 /**
@@ -186,14 +173,20 @@ function commandOf(
   path: string,
   defaultId: string | undefined,
 ): Command {
-  const { channel, payload, b64payload, id = defaultId } = message
+  const { id = defaultId } = message
+  const { channel, content } = contentOf(message, path)
+  return id === undefined ? ['PUBLISH', channel, content] : ['XPUBLISH', id, channel, content]
+}
+
+function contentOf(message: ValueOf<typeof MESSAGE>, path: string): Content {
+  const { channel, payload, b64payload } = message
   if (channel === undefined) throw badArgument(`${path}channel`, 'is required')
   if (payload !== undefined && b64payload !== undefined) {
     throw badArgument(`${path}b64payload`, 'cannot be combined with payload')
   }
   const content = b64payload === undefined ? payload : decoded(b64payload, path)
   if (content === undefined) throw badArgument(`${path}payload`, 'is required')
-  return id === undefined ? ['PUBLISH', channel, content] : ['XPUBLISH', id, channel, content]
+  return { channel, content }
 }
 
 function decoded(base64: string, path: string): Uint8Array {
