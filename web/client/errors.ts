@@ -13,7 +13,7 @@ import type { SchemaIssue } from '../../shared/base/standard-schema.ts'
  * - `ERR_SETUP`: the client cannot work here: there is no WebSocket, or the address is none.
  * - `ERR_DECODE`: a codec could not read a payload, or a schema rejected it; the message was not delivered.
  * - `ERR_LIMIT`: the server does not take a command of this size; it was not sent.
- * - `ERR_OVERFLOW`: a subscription that was told to end rather than to lose messages was not read fast enough; the outbox is full.
+ * - `ERR_OVERFLOW`: a subscription that was told to end rather than to lose messages was not read fast enough; the send queue is full.
  */
 export type RespcastErrorCode =
   | 'ERR_NOT_ONLINE'
@@ -96,7 +96,7 @@ export class ClosedError extends RespcastError {
   override readonly name = 'ClosedError'
 }
 
-/** Messages did not fit into the buffer of a subscription that must not lose any, or into the outbox (`ERR_OVERFLOW`). */
+/** Messages did not fit into the buffer of a subscription that must not lose any, or into the send queue (`ERR_OVERFLOW`). */
 export class OverflowError extends RespcastError {
   override readonly name = 'OverflowError'
 }

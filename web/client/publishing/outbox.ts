@@ -134,7 +134,7 @@ export class Outbox {
       signal?.addEventListener('abort', abort)
       if (signal?.aborted) abort()
       else if (this.#messages.size > MAX_MESSAGES || this.#bytes > MAX_BYTES) {
-        const text = `The outbox is limited to ${MAX_MESSAGES} messages and ${MAX_BYTES} bytes`
+        const text = `The send queue is limited to ${MAX_MESSAGES} messages and ${MAX_BYTES} bytes`
         message.settle(new OverflowError('ERR_OVERFLOW', text))
       }
     })
