@@ -37,6 +37,7 @@ export const LAYERS = {
   command: ['node:buffer', 'node:crypto', 'node:fs'],
   transport: ['node:crypto', 'node:fs', 'node:http', 'node:net', 'node:stream', 'node:tls', 'ws'],
   api: ['@fastify/ajv-compiler'],
+  outbox: ['node:crypto', 'pg'],
   metrics: ['node:perf_hooks', 'prom-client'],
   http: [
     '@fastify',

@@ -44,5 +44,5 @@ export function createCore(parts: CoreParts) {
   // Last, so that every subsystem is notified of the users.
   loadUsers(services)
 
-  return { ...services, ...lifecycle(services), dispatcher, publish, services }
+  return { ...services, ...lifecycle({ ...services, dispatcher }), dispatcher, publish, services }
 }

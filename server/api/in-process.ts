@@ -40,8 +40,8 @@ export interface InProcessHost extends ReceptionHost {
 }
 
 /** Runs operations for an embedding application, with all permissions. Each call has its own client, so a long poll delays no other. */
-export function invokeInProcess(host: InProcessHost): Invoke {
-  const user = unrestrictedUser(host.table.catalog, APPLICATION)
+export function invokeInProcess(host: InProcessHost, actor = APPLICATION): Invoke {
+  const user = unrestrictedUser(host.table.catalog, actor)
   return async (name, input, { signal, timeoutMs }) => {
     checkCall(input, { signal, timeoutMs })
     const operation = operationOf(name)

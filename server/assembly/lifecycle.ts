@@ -1,5 +1,6 @@
 import type { Acl } from '../acl/create.ts'
 import { Health } from '../command/server/health.ts'
+import { Relay, type RelayHost } from '../outbox/relay.ts'
 import type { Stats } from '../stats/create.ts'
 import type { Tokens } from '../token/tokens.ts'
 import type { Channels } from './channels.ts'
@@ -17,12 +18,14 @@ type Subsystems = Environment &
   Fleet &
   Channels &
   Stats &
-  CommandState
+  CommandState &
+  RelayHost
 
 /** The order in which the subsystems start and stop. */
 export function lifecycle(core: Subsystems) {
   let hasStopped = false
   const health = new Health(core)
+  const relay = core.config.text('outbox') === '' || core.isJob ? undefined : new Relay(core)
   return {
     health,
     hasStopped: (): boolean => hasStopped,
@@ -50,13 +53,15 @@ export function lifecycle(core: Subsystems) {
       core.presence.start()
       core.broker.start()
       core.sweeper.start()
-      core.outageNotices.start()
+      core.outageNotices.start(relay !== undefined)
       core.startup.begin([core.brokerStatus, core.history, core.presence])
       health.start()
+      relay?.start()
     },
 
     /** Ends all background work, after the writes in flight. Clients are the caller's. */
     async stop(): Promise<void> {
+      if (relay) await relay.stop()
       core.startup.end()
       health.stop()
       core.arenas.stop()

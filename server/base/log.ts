@@ -294,6 +294,19 @@ export const PEER_LINES = {
     level: 'warn',
     text: 'publish hook added late: until now, token sessions could publish without it; call onPublish directly after registering the plugin, or after attach',
   },
+  outboxSetAside: {
+    level: 'warn',
+    text: 'an invalid call of the outbox was set aside in respcast.dead_letters',
+  },
+  outboxNotDurable: {
+    level: 'warn',
+    text: 'a revocation of the outbox applies, but is not durable: the disk failed, or upstream-durability is not met',
+  },
+  outboxSplit: {
+    level: 'warn',
+    text: "another server takes calls from the outbox, and this server's pages do not get them. Give all servers the same upstream",
+    directives: ['upstream'],
+  },
   dataCommand: { level: 'info', text: 'data command' },
   auditFailed: { level: 'warn', text: 'a command could not be written to its audit log' },
   clientClosed: { level: 'debug', text: 'client closed' },

@@ -2,8 +2,8 @@ import { BackendError } from '../../shared/operations/error.ts'
 import { sleep } from '../base/clock.ts'
 import { findSyntax } from './remote/syntax.ts'
 import { helpOf, usageHint } from './syntax/help.ts'
-import { hasSwitch, misuse } from './syntax/parse.ts'
-import { findCommand, SERVE, type LOCAL_COMMANDS } from './syntax/table.ts'
+import { hasSwitch, misuse, parse } from './syntax/parse.ts'
+import { findCommand, OUTBOX_SCHEMA, SERVE, type LOCAL_COMMANDS } from './syntax/table.ts'
 import { linesText } from './terminal.ts'
 
 type LocalName = Exclude<(typeof LOCAL_COMMANDS)[number]['name'], 'serve'>
@@ -14,9 +14,12 @@ const RUN: Record<LocalName, (args: readonly string[]) => number | Promise<numbe
   '--check': async (args) => (await import('./check.ts')).check(args),
   'upstream-user': async (args) => (await import('./upstream-user.ts')).upstreamUser(args),
   healthcheck: async (args) => (await import('./healthcheck.ts')).healthcheck(args),
-  token: ([word]) => {
-    throw misuse(word === undefined ? 'missing subcommand' : 'unknown subcommand')
+  outbox: needsSubcommand,
+  'outbox schema': async (args) => {
+    parse(OUTBOX_SCHEMA, args)
+    return print((await import('../outbox/schema.ts')).SCHEMA_SQL)
   },
+  token: needsSubcommand,
   'token mint': async (args) => (await import('./token/token.ts')).mint(args),
   'token verify': async (args) => (await import('./token/token.ts')).verify(args),
   'token explain': async (args) => (await import('./token/token.ts')).explain(args),
@@ -62,6 +65,10 @@ export async function runAndFlush(args: readonly string[]): Promise<number | und
     await sleep(0)
   }
   return isLost ? 1 : exitCode
+}
+
+function needsSubcommand([word]: readonly string[]): never {
+  throw misuse(word === undefined ? 'missing subcommand' : 'unknown subcommand')
 }
 
 function print(text: string): number {

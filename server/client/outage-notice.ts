@@ -80,9 +80,11 @@ export class OutageNotices {
     })
   }
 
-  start(): void {
+  /** @param hasOutbox Without an upstream, only an outbox can cause an outage. */
+  start(hasOutbox = false): void {
     const { brokerStatus, sharedClock } = this.#parts
-    if (brokerStatus.figures) this.#timer = sharedClock.every(CHECK_MS, () => this.#check())
+    if (brokerStatus.figures || hasOutbox)
+      this.#timer = sharedClock.every(CHECK_MS, () => this.#check())
   }
 
   stop(): void {
@@ -94,7 +96,7 @@ export class OutageNotices {
     if (retry || causeCode === 'UNKNOWN') this.noteLoss()
   }
 
-  /** The embedding application may have stored a change that it could not publish. */
+  /** The application may have stored a change that was not published. */
   noteLoss(): void {
     this.#failedMs = this.#parts.sharedClock.wallMs()
   }

@@ -11,6 +11,7 @@ import {
   REPLICATION_WITHOUT_EFFECT,
 } from './tables/keyspace.ts'
 import { LIMITS, LISTENERS, TLS } from './tables/network.ts'
+import { OUTBOX } from './tables/outbox.ts'
 import { PLAYGROUND } from './tables/playground.ts'
 import { PRESENCE } from './tables/presence.ts'
 import { PROCESS, PROCESS_WITHOUT_EFFECT } from './tables/process.ts'
@@ -28,6 +29,7 @@ export const SECTIONS = [
   { title: 'WebSocket', table: WEBSOCKET },
   { title: 'HTTP publishing and server-sent events', table: HTTP_MESSAGES },
   { title: 'Publish hooks and ids', table: PUBLISHING },
+  { title: 'Outbox', table: OUTBOX },
   { title: 'Tokens', table: TOKENS },
   { title: 'ACL', table: ACL },
   { title: 'History', table: HISTORY },
@@ -53,6 +55,7 @@ type Tables = typeof LISTENERS &
   typeof WEBSOCKET &
   typeof HTTP_MESSAGES &
   typeof PUBLISHING &
+  typeof OUTBOX &
   typeof TOKENS &
   typeof ACL &
   typeof HISTORY &

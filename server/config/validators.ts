@@ -83,6 +83,18 @@ export function addValidators(config: Config): void {
     if (settings.text('upstream') === '' || settings.boolean('upstream-control')) return undefined
     return 'presence with an upstream requires upstream-control yes'
   })
+  config.addValidator(
+    ['outbox', 'upstream', 'upstream-control', 'upstream-control-loss'],
+    (settings) => {
+      if (settings.text('outbox') === '' || settings.text('upstream') === '') return undefined
+      if (
+        settings.boolean('upstream-control') &&
+        settings.choice('upstream-control-loss') === 'closed'
+      )
+        return undefined
+      return 'outbox requires upstream-control yes and upstream-control-loss closed, or another gateway could deliver to a revoked reader'
+    },
+  )
   config.addValidator(['aclfile', 'user'], (settings) => {
     if (settings.text('aclfile') === '' || settings.lines('user').length === 0) return undefined
     return 'aclfile and user lines cannot be combined; move the user lines to the aclfile'

@@ -38,13 +38,13 @@ export function channelDefaults(options: EmbedOptions, secret = newSecret()): So
     defaults.set({ port: '0', 'ws-allowed-origins': SAME_ORIGIN })
     defaults.readIssuer()
     if (defaults.lacksKey) {
+      const sharedWith = sharerOf(given, options)
       if (env['RESPCAST_JWT_SECRET']) defaults.readSecret()
-      else if (given.text('upstream') === '' || options.testing)
-        defaults.add('jwt-secret', [secret])
+      else if (sharedWith === undefined) defaults.add('jwt-secret', [secret])
       else {
         throw new RespcastError(
           'ERR_CONFIG',
-          'RESPCAST_JWT_SECRET is not set. With an upstream, all processes need the same secret of at least 32 bytes. ' +
+          `RESPCAST_JWT_SECRET is not set. With ${sharedWith}, all processes need the same secret of at least 32 bytes. ` +
             `Generate one with: node -p "crypto.randomBytes(32).toString('hex')". If it is in .env, load that first with process.loadEnvFile().`,
         )
       }
@@ -63,4 +63,10 @@ export function channelDefaults(options: EmbedOptions, secret = newSecret()): So
     }
     return defaults.statements
   }
+}
+
+/** What rules out a generated secret. An outbox belongs to its servers' keys, so a new secret after a deploy would stop it. */
+function sharerOf(given: Settings, { testing }: EmbedOptions): string | undefined {
+  if (given.text('upstream') !== '' && !testing) return 'an upstream'
+  return given.text('outbox') === '' ? undefined : 'an outbox'
 }

@@ -1,4 +1,5 @@
 import type { LoginFailure } from '../auth/login-failures.ts'
+import { OutboxStatus } from './outbox-status.ts'
 
 /** Reasons for rejecting a connection. */
 export const REJECTIONS = [
@@ -60,6 +61,7 @@ export class Counters {
   readonly closes = new Map<string, number>()
   /** Requests over HTTP that failed, by the code of their answer. The set of codes is fixed. */
   readonly httpFailures = new Map<string, number>()
+  readonly outbox = new OutboxStatus()
   errorReplies = 0
   #countsCodes = true
 

@@ -18,7 +18,8 @@ export const PATTERN_ERRORS = {
   BADREQUEST: 'The channel looks like a pattern, and pattern is not set.',
 }
 
-const REMEDY =
+/** Ends the error about a name that looks like a pattern. */
+export const PATTERN_REMEDY =
   'Set pattern to true (--pattern) for all channels that match it, or to false (--no-pattern) for the literal name'
 
 interface Target extends task.TargetOptions {
@@ -57,7 +58,7 @@ export function onlyLiteralError(channel: string, isDryRun = false): BackendErro
   const effect = `only this literal name ${isDryRun ? 'would be' : 'was'} revoked`
   return badArgument(
     'channel',
-    `${JSON.stringify(channel)} looks like a pattern, but ${effect}. ${REMEDY}`,
+    `${JSON.stringify(channel)} looks like a pattern, but ${effect}. ${PATTERN_REMEDY}`,
   )
 }
 
@@ -84,6 +85,6 @@ async function rejectEvidentPattern(link: Link, target: Target): Promise<void> {
   if (literal.isGranted || literal.sessions > (await count(unused, false)).sessions) return
   throw badArgument(
     'channel',
-    `${JSON.stringify(channel)} looks like a pattern: sessions use channels that match it, and none uses this name. ${REMEDY}`,
+    `${JSON.stringify(channel)} looks like a pattern: sessions use channels that match it, and none uses this name. ${PATTERN_REMEDY}`,
   )
 }

@@ -18,6 +18,7 @@ import { fetchFacts, fetchReadiness } from './requests.ts'
 import {
   checkAddress,
   checkClock,
+  checkOutbox,
   checkReady,
   checkSpoofing,
   checkUpstream,
@@ -67,6 +68,7 @@ export async function* checksOf(url: string, plan: Plan): AsyncGenerator<Check> 
     const { cause, remedy } = facts.quota
     yield ['revocations', { status: 'warning', detail: cause, remedy: `${remedy}.` }]
   }
+  if (facts?.outbox) yield ['outbox', checkOutbox(facts.outbox)]
   yield ['clock', facts ? checkClock(facts) : unknown]
   // A trace also runs beside the server, where no proxy is in between.
   if (!trace) {

@@ -1,8 +1,9 @@
 // The checks of what the server reports about itself and its caller.
 
 import { BackendError } from '../../../shared/operations/error.ts'
+import { counted } from '../../../shared/operations/fields.ts'
 import { isPrivate } from '../../base/addresses.ts'
-import type { Facts } from '../../http/api/facts.ts'
+import type { Facts, OutboxFacts } from '../../http/api/facts.ts'
 import { remedyOf } from '../../upstream/replies.ts'
 import type { Api } from '../remote/api.ts'
 import { isLocal } from '../remote/url.ts'
@@ -11,6 +12,9 @@ import { fetchFacts, type TimedFacts } from './requests.ts'
 
 /** Reserved for documentation (RFC 5737), so no client has it. */
 const FORGED_ADDRESS = '192.0.2.123'
+
+/** A call of the outbox that is this old is late, as in the shipped alert. */
+const LATE_SECONDS = 30
 
 const NO_INFO = skipped('this user may not run INFO', 'Add +info to its ACL rules.')
 
@@ -67,6 +71,24 @@ export function upstreamWarnings({ health }: Facts): Check[] {
   return (health?.hazards ?? [])
     .filter(({ level }) => level !== 'error')
     .map(({ code, cause, remedy }) => [code, { status: 'warning', detail: cause, remedy }])
+}
+
+/** The relay of the server that answered. */
+export function checkOutbox({ problem, oldestSeconds, setAside, splits }: OutboxFacts): Finding {
+  if (problem) return failed(problem.message, problem.remedy)
+  if (oldestSeconds === null) return skipped('the server has not reached the database yet')
+  const age = `the oldest call is ${oldestSeconds.toFixed(1)} s old`
+  if (oldestSeconds >= LATE_SECONDS)
+    return failed(age, 'See "Monitor it" in docs/guides/outbox.md, and any failure above.')
+  if (splits > 0) {
+    const detail = "another server has taken calls that this server's pages did not get"
+    return { status: 'warning', detail, remedy: 'Give all servers the same upstream.' }
+  }
+  if (setAside > 0) {
+    const detail = `this server has set aside ${counted(setAside, 'invalid call')} since its start`
+    return { status: 'warning', detail, remedy: 'See the table respcast.dead_letters.' }
+  }
+  return ok(oldestSeconds === 0 ? 'no call is waiting' : age)
 }
 
 /** Counts only the skew that the duration of the request cannot explain. */

@@ -123,6 +123,17 @@ export const UPSTREAM_USER = {
   ],
 } as const satisfies Command
 
+/** `respcast outbox schema` */
+export const OUTBOX_SCHEMA = {
+  name: 'outbox schema',
+  group: 'server',
+  summary: 'Prints the SQL that creates the outbox in PostgreSQL.',
+  operands: [],
+  flags: [],
+  notes: ['It is safe to run the SQL again. Nothing is changed or contacted.'],
+  examples: ['outbox schema > migration.sql'],
+} as const satisfies Command
+
 /** `respcast healthcheck` */
 export const HEALTHCHECK = {
   name: 'healthcheck',
@@ -199,6 +210,8 @@ export const LOCAL_COMMANDS = [
   INIT,
   CHECK,
   UPSTREAM_USER,
+  { name: 'outbox', summary: 'Sets up the outbox in PostgreSQL.', operands: [], flags: [] },
+  OUTBOX_SCHEMA,
   HEALTHCHECK,
   {
     name: 'token',

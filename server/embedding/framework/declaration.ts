@@ -60,10 +60,10 @@ export class Declaration {
     this.hooks.set(pattern, hook)
   }
 
-  /** Reports whether Redis clients, operators or other gateways need Respcast without any use in this process. @throws RespcastError */
+  /** Reports whether Redis clients, operators, other gateways or an outbox need Respcast without any use in this process. @throws RespcastError */
   hasOtherClients(): boolean {
     const config = configOf(this.options)
     const hasPort = this.options.anyPort || hasRedisPort(config) || config.integer('admin-port') > 0
-    return hasPort || config.text('upstream') !== ''
+    return hasPort || config.text('upstream') !== '' || config.text('outbox') !== ''
   }
 }

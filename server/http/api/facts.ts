@@ -3,6 +3,7 @@ import { isError } from '../../../shared/protocol/resp/types.ts'
 import { plainAddress } from '../../base/addresses.ts'
 import { secretWarnings } from '../../config/warnings/secret-warnings.ts'
 import { ArgumentList } from '../../resp/request.ts'
+import type { OutboxStatus } from '../../stats/outbox-status.ts'
 import type { QuotaWarning } from '../../token/revoke/quota.ts'
 import type { Caller } from '../../transport/caller.ts'
 import type { Hazard } from '../../upstream/hazards.ts'
@@ -30,6 +31,8 @@ export interface Facts {
   readonly secrets: readonly string[]
   /** Present if revocations will fill their quota, for a caller that may run INFO. */
   readonly quota?: QuotaWarning | undefined
+  /** Present with the directive `outbox`, for a caller that may run INFO. */
+  readonly outbox?: OutboxFacts | undefined
   /** Null if the caller may not run INFO. */
   readonly health: {
     readonly problems: readonly string[]
@@ -41,9 +44,18 @@ export interface Facts {
   } | null
 }
 
+/** The state of a server's relay. */
+export interface OutboxFacts extends Pick<OutboxStatus, 'problem' | 'setAside' | 'splits'> {
+  /** Null until the outbox has been read. */
+  readonly oldestSeconds: number | null
+}
+
 /** The route of {@link Facts}. It is not part of the public API. */
 export function factsRoute(
-  { core, listener }: Entrance<Pick<HttpHost, 'brokerStatus' | 'sharedClock' | 'tokens'>>,
+  {
+    core,
+    listener,
+  }: Entrance<Pick<HttpHost, 'brokerStatus' | 'counters' | 'sharedClock' | 'tokens'>>,
   url: string,
 ): ClientRoute {
   return {
@@ -69,6 +81,7 @@ export function factsRoute(
         health,
         secrets: health ? secretWarnings(core.config).map(({ text }) => text) : [],
         quota: health ? core.tokens.revocations.watch.warning : undefined,
+        outbox: health && core.config.text('outbox') !== '' ? core.counters.outbox : undefined,
       } satisfies Facts)
     },
   }

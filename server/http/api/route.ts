@@ -33,7 +33,7 @@ const NO_SUCH_OPERATION: Failure = {
 }
 
 export type ApiEntrance = Entrance<
-  Pick<HttpHost, 'broker' | 'brokerStatus' | 'scheduler' | 'sharedClock' | 'tokens'>
+  Pick<HttpHost, 'broker' | 'brokerStatus' | 'counters' | 'scheduler' | 'sharedClock' | 'tokens'>
 >
 
 /** Wrapped, so that an argument named `status` does not make it a failure. */

@@ -54,8 +54,8 @@ export function withChannels(
   }
 }
 
-/** @param path Precedes the argument's name in errors. */
-function payloadOf(
+/** Validates and serializes a value. @param path Precedes the argument's name in errors. */
+export function payloadOf(
   families: readonly Family[],
   channel: unknown,
   data: unknown,
@@ -68,7 +68,7 @@ function payloadOf(
 }
 
 /** Runs each schema once, however many channels share it. */
-function eventPayloads(
+export function eventPayloads(
   families: readonly Family[],
   channels: readonly string[],
   message: NamedEvent,

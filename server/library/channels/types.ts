@@ -167,22 +167,35 @@ export interface ChannelRouteOptions<Incoming> {
 /** The handler of `tokenRoute`. */
 export interface ChannelRoute<Incoming> extends Handler<Incoming> {}
 
-/** The methods that declared channels change. */
-export interface ChannelMethods<Of extends AnyChannels, Inputs = Of[typeof INPUTS]> {
-  /** Validates a value, publishes it as JSON, and returns the receiver count. */
+/** `publish` and `emit` with declared channels. A backend's methods return the receiver count. */
+export interface TypedPublishers<
+  Of extends AnyChannels,
+  Options,
+  EventOptions,
+  Result,
+  Inputs = Of[typeof INPUTS],
+> {
+  /** Validates a value, and publishes it as JSON. */
   publish<Name extends NameIn<Inputs>>(
     this: void,
     channel: ExactName<Of, Name> | NameHint<Of>,
     data: NoInfer<Inputs[KeyOf<Inputs, Name>]>,
-    options?: PublishOptions,
-  ): Promise<number | undefined>
-  /** Validates a named event, publishes it to one channel or several, and returns the sum of their receiver counts. */
+    options?: Options,
+  ): Promise<Result>
+  /** Validates a named event, and publishes it to one channel or several. */
   emit<Name extends NameIn<Inputs>, Event extends keyof EventsIn<Of, Name> & string>(
     this: void,
     channels: Name | NameHint<Of> | readonly Name[],
     event: Event,
-    ...args: EmitArguments<EventsIn<Of, Name>, Event, EmitOptions>
-  ): Promise<number | undefined>
+    ...args: EmitArguments<EventsIn<Of, Name>, Event, EventOptions>
+  ): Promise<Result>
+}
+
+/** The methods that declared channels change. */
+export interface ChannelMethods<
+  Of extends AnyChannels,
+  Inputs = Of[typeof INPUTS],
+> extends TypedPublishers<Of, PublishOptions, EmitOptions, number | undefined, Inputs> {
   /** Publishes values in order. If one is invalid, none is published. */
   publishBatch(
     this: void,

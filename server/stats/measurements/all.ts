@@ -2,6 +2,7 @@ import { CLIENTS } from './clients.ts'
 import { CONTROL } from './control.ts'
 import { HISTORY, RECORDERS } from './history.ts'
 import type { Measurement } from './measurement.ts'
+import { OUTBOX } from './outbox.ts'
 import { PRESENCE } from './presence.ts'
 import { PUBLISHING } from './publishing.ts'
 import { SERVER } from './server.ts'
@@ -14,6 +15,7 @@ export const MEASUREMENT_GROUPS = {
   Control: CONTROL,
   Clients: CLIENTS,
   Publishing: PUBLISHING,
+  Outbox: OUTBOX,
   Presence: PRESENCE,
   History: HISTORY,
   Recorders: RECORDERS,

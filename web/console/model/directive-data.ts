@@ -104,6 +104,7 @@ export const EFFECTIVE: readonly Row[] = [
   ["publish-hook-max-waiting","0..2^31-1","4096","live","Messages that wait for each hook, of which one user may have a quarter. Further messages get TRYAGAIN."],
   ["publish-max-ids","1..2^31-1","200000","live","Remembered ids of XPUBLISH and idempotency keys. Above it, guests and then users with many ids lose their oldest. Gateways lower the default in a small upstream."],
   ["publish-max-ids-per-user","1..2^31-1","10000","live","The same for each user, except guests. Calls of the backend API evict only ids that are older than 10 s."],
+  ["outbox","text","\"\"","start","PostgreSQL database whose [outbox](../guides/outbox.md) this server relays: postgres://user:password@host:port/database."],
   ["jwt-issuer","text","\"\"","live","Required iss claim, matched exactly."],
   ["jwt-audience","list","\"\"","live","Accepted aud values. A token must contain one of them."],
   ["jwt-audience-claim","text","aud","live","The claim that must contain an accepted audience, such as client_id or azp. If a token also has aud, both must match."],
