@@ -4,6 +4,33 @@ evaluation_interval: 15s
 tests:
   - interval: 1m
     input_series:
+      - series: 'respcast_outbox_held{instance="a:8081"}'
+        values: '1x30'
+      - series: 'respcast_outbox_oldest_seconds{instance="a:8081"}'
+        values: '45x30'
+      - series: 'respcast_outbox_errors_total{instance="a:8081", kind="set_aside"}'
+        values: '0x15 1x15'
+    alert_rule_test:
+      - alertname: RespcastOutboxHeld
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { instance: 'a:8081', severity: 'critical' }
+            exp_annotations:
+              summary: 'a:8081 cannot relay its outbox. Messages and revocations wait in the database.'
+      - alertname: RespcastOutboxLate
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { instance: 'a:8081', severity: 'critical' }
+            exp_annotations:
+              summary: 'The oldest call in the outbox of a:8081 has waited for 45s.'
+      - alertname: RespcastOutboxErrors
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { instance: 'a:8081', kind: 'set_aside', severity: 'warning' }
+            exp_annotations:
+              summary: 'The outbox of a:8081 has errors of the kind set_aside.'
+  - interval: 1m
+    input_series:
       - series: 'up{job="respcast", instance="a:8081"}'
         values: '0x30'
     alert_rule_test:
@@ -439,7 +466,16 @@ tests:
         values: '0x17 50x12'
       - series: 'respcast_publish_ids_evicted_total{job="respcast", instance="a:8081"}'
         values: '0x15 500x15'
+      - series: 'respcast_outbox_held{job="respcast", instance="a:8081"}'
+        values: '0x30'
+      - series: 'respcast_outbox_oldest_seconds{job="respcast", instance="a:8081"}'
+        values: '0.05x30'
+      - series: 'respcast_outbox_errors_total{job="respcast", instance="a:8081", kind="split"}'
+        values: '1x30'
     alert_rule_test:
+      - { alertname: RespcastOutboxHeld, eval_time: 20m }
+      - { alertname: RespcastOutboxLate, eval_time: 20m }
+      - { alertname: RespcastOutboxErrors, eval_time: 20m }
       - { alertname: RespcastDown, eval_time: 20m }
       - { alertname: RespcastRevocationsNotDurable, eval_time: 20m }
       - { alertname: RespcastRevocationsNearLimit, eval_time: 20m }

@@ -185,3 +185,20 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} evicts publish ids before their window ends, so a late retry can deliver a message twice.'
+      - alert: RespcastOutboxHeld
+        expr: respcast_outbox_held == 1
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} cannot relay its outbox. Messages and revocations wait in the database.'
+      - alert: RespcastOutboxLate
+        expr: respcast_outbox_oldest_seconds >= 30
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: 'The oldest call in the outbox of {{ $labels.instance }} has waited for {{ $value | humanizeDuration }}.'
+      - alert: RespcastOutboxErrors
+        expr: increase(respcast_outbox_errors_total[10m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: 'The outbox of {{ $labels.instance }} has errors of the kind {{ $labels.kind }}.'
