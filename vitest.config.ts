@@ -118,6 +118,7 @@ const RELEASE_PROJECTS = [
   project('release:engines', ['release/engines'], alone(2, 2)),
   project('release:packages', ['release/packages'], FROM_TARBALLS),
   project('release:hosts', ['release/hosts'], FROM_TARBALLS),
+  project('release:outbox', ['release/outbox'], { ...FROM_TARBALLS, hookTimeout: 600_000 }),
   project('release:stacks', ['release/stacks'], { ...FROM_TARBALLS, hookTimeout: 600_000 }),
 ]
 
@@ -157,7 +158,8 @@ export default defineConfig({
 
       // Projects start in the order of their names, and these two files take longest.
       project('fleet:access', ['fleet/access']),
-      project('fleet:gateways', ['fleet'], { exclude: ['test/fleet/access/**'] }),
+      project('fleet:gateways', ['fleet'], { exclude: ['test/fleet/{access,outbox}/**'] }),
+      project('fleet:outbox', ['fleet/outbox']),
       project('fleet:conformance', ['conformance']),
 
       project('browser', ['browser'], { ...IN_CHROMIUM, ...alone(2, 2) }),

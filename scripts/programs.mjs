@@ -110,6 +110,11 @@ export const PROGRAMS = {
       file: 'test/bench/rechecks/run.ts',
     },
     {
+      name: 'outbox',
+      summary: "the outbox's cost to commits, its latency, and the rate at which it drains",
+      file: 'test/bench/outbox/run.ts',
+    },
+    {
       name: 'reloads',
       summary: 'the reloads of open pages when one of two instances restarts or is killed',
       file: 'test/bench/reloads.ts',
@@ -215,6 +220,11 @@ export const PROGRAMS = {
       summary: 'publishing with retry while connections and gateways fail',
       file: 'test/chaos/publish/run.ts',
       steps: ['server', 'client', 'page', 'console'],
+    },
+    {
+      name: 'outbox',
+      summary: 'calls in PostgreSQL transactions, while relays, the database and the upstream fail',
+      file: 'test/chaos/outbox/run.ts',
     },
     {
       name: 'client',

@@ -112,10 +112,25 @@ const jemalloc = {
   debian: 'libjemalloc2',
 }
 
+/** The path of PgBouncer. Debian's is on the `PATH` of root only. */
+export function findPgBouncer() {
+  return findProgram('pgbouncer', '/usr/sbin/pgbouncer')
+}
+
+const pgBouncer = {
+  name: 'PgBouncer',
+  isPresent: () => findPgBouncer() !== undefined,
+  debian: 'pgbouncer',
+  conda: 'pgbouncer',
+  brew: 'pgbouncer',
+}
+
 const postgres = {
   name: 'PostgreSQL',
   isPresent: () => findPostgres() !== undefined,
   debian: 'postgresql',
+  conda: 'postgresql',
+  brew: 'postgresql',
 }
 
 const others = [
@@ -170,6 +185,21 @@ const backends = [
   jar('tomcat9-catalina', 'libtomcat9-java'),
 ]
 
+const outbox = [
+  chromium,
+  upstream,
+  postgres,
+  program('psql', 'postgresql-client'),
+  ...['django', 'psycopg2'].map((module) => python(module, `python3-${module}`)),
+  {
+    name: 'Active Record with pg',
+    isPresent: () => runs('/usr/bin/ruby', '-ractive_record', '-rpg', '-e', ''),
+    debian: 'ruby-activerecord ruby-pg',
+  },
+  phpExtension('pdo_pgsql', 'php-cli php-pgsql'),
+  file('/usr/share/php/Illuminate/Database/autoload.php', 'php-illuminate-database'),
+]
+
 const image = [
   upstream,
   ...['buildah', 'debootstrap', 'git'].map((name) => program(name)),
@@ -179,11 +209,12 @@ const image = [
 
 /** By tier, or by the project or job that needs less than its tier. */
 const TOOLS = {
-  fleet: [upstream, oracle],
+  fleet: [upstream, oracle, postgres, pgBouncer],
   'fleet:access': [upstream],
   'fleet:gateways': [upstream],
+  'fleet:outbox': [upstream, postgres, pgBouncer],
   browser: [chromium, program('python3')],
-  release: [...engines, ...others, postgres, ...backends, ...image],
+  release: [...engines, ...others, postgres, pgBouncer, ...backends, ...outbox, ...image],
   'release:backends': backends,
   'release:image': image,
   'release:docs': others,
@@ -195,7 +226,8 @@ const TOOLS = {
   'release:stacks': [upstream, chromium, program('prometheus')],
   'release:access': [upstream, program('curl'), program('zsh')],
   'release:properties': [],
-  'release:redis': [redis],
+  'release:outbox': outbox,
+  'release:redis': [redis, postgres, pgBouncer],
   'release:soak': [jemalloc, program('taskset', 'util-linux')],
   'release:browser': [chromium, upstream, program('python3')],
   'release:engines': engines,

@@ -4,11 +4,11 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import express from 'express'
 import { Client, Pool } from 'pg'
 
-const [root] = process.argv.slice(2)
+const [root, port] = process.argv.slice(2)
 const { attach } = await import(`${root}/dist/server/embed.js`)
 const { defineChannels } = await import(`${root}/dist/server/backend.js`)
 
-const database = { host: process.cwd(), port: 5432, user: 'postgres', database: 'postgres' }
+const database = { host: process.cwd(), port, user: 'postgres', database: 'postgres' }
 const pool = new Pool({ ...database, max: 10 })
 const admin = new Client(database)
 await admin.connect()

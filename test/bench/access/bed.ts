@@ -1,12 +1,10 @@
-import { execFileSync, fork, spawn, spawnSync } from 'node:child_process'
+import { fork } from 'node:child_process'
 import { once } from 'node:events'
-import { chownSync, mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { WebSocket } from 'ws'
-import { findPostgres } from '../../../scripts/test-tools.mjs'
 import type { Subscription } from '../../../web/client/index.ts'
 import { waitUntil } from '../../support/topologies/ask-node.ts'
+import { Postgres } from '../../support/topologies/postgres.ts'
 import { YOUNG_GENERATION } from '../servers.ts'
 import { times } from '../volume/line.ts'
 
@@ -33,23 +31,6 @@ export interface Bed {
   readonly ask: <Reply>(command: string, argument?: unknown) => Promise<Reply>
 }
 
-const idOfNobody = (flag: string): number => Number(execFileSync('id', [flag, 'nobody']))
-
-/** Starts a database that listens only on a Unix socket in `dir`. */
-async function startPostgres(dir: string, cleanups: (() => unknown)[]): Promise<void> {
-  const bin = findPostgres()
-  if (!bin) throw new Error('PostgreSQL is not installed')
-  // PostgreSQL does not run as root.
-  const owner = process.getuid() === 0 && { uid: idOfNobody('-u'), gid: idOfNobody('-g') }
-  if (owner) chownSync(dir, owner.uid, owner.gid)
-  const options = { ...owner, cwd: dir, env: { PGDATA: 'data', LC_ALL: 'C' } }
-  execFileSync(join(bin, 'initdb'), ['-U', 'postgres', '-A', 'trust', '--no-sync'], options)
-  spawn(join(bin, 'postgres'), ['-h', '', '-k', dir, '-F'], { ...options, stdio: 'ignore' })
-  cleanups.push(() => spawnSync(join(bin, 'pg_ctl'), ['stop', '-m', 'immediate'], options))
-  const isReady = () => spawnSync(join(bin, 'pg_isready'), ['-h', dir], options).status === 0
-  await waitUntil('PostgreSQL', isReady)
-}
-
 /** Starts a bed with the server, backend library and client that are built in `root`, and stops it after `use`. */
 export async function withBed<Result>(
   root: string,
@@ -57,17 +38,20 @@ export async function withBed<Result>(
   use: (bed: Bed) => Promise<Result>,
 ): Promise<Result> {
   const { connect } = await import(join(root, 'dist/client/client.js'))
-  const dir = mkdtempSync(join(tmpdir(), 'respcast-access-'))
-  const cleanups: (() => unknown)[] = [() => rmSync(dir, { recursive: true })]
+  const postgres = await Postgres.start()
+  const cleanups: (() => unknown)[] = []
   const cleanUp = (): void => cleanups.toReversed().forEach((cleanup) => cleanup())
   process.once('exit', cleanUp)
   try {
-    await startPostgres(dir, cleanups)
-    const application = fork(join(import.meta.dirname, 'application.mjs'), [root], {
-      cwd: dir,
-      env: {},
-      execArgv: [YOUNG_GENERATION, '--expose-gc', '--disable-warning=RespcastWarning'],
-    })
+    const application = fork(
+      join(import.meta.dirname, 'application.mjs'),
+      [root, `${postgres.port}`],
+      {
+        cwd: postgres.dir,
+        env: {},
+        execArgv: [YOUNG_GENERATION, '--expose-gc', '--disable-warning=RespcastWarning'],
+      },
+    )
     cleanups.push(() => application.kill('SIGKILL'))
     const exited = new AbortController()
     application.once('exit', () => exited.abort(new Error('the application exited')))
@@ -126,6 +110,7 @@ export async function withBed<Result>(
   } finally {
     process.off('exit', cleanUp)
     cleanUp()
+    await postgres.stop()
   }
 }
 

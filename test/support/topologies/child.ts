@@ -1,5 +1,7 @@
-import { spawn, type ChildProcess } from 'node:child_process'
+import { spawn, type ChildProcess, type SpawnOptions } from 'node:child_process'
 import { closeSync, openSync, readFileSync } from 'node:fs'
+
+type ChildOptions = Pick<SpawnOptions, 'cwd' | 'env' | 'uid' | 'gid'>
 
 /** Processes that live; they end with this one, whatever ends it. */
 const living = new Set<ChildProcess>()
@@ -15,16 +17,12 @@ export class Child {
   /** Of the last process; null if a signal ended it. */
   exitCode: number | null = null
   isPaused = false
-  readonly #options: { readonly cwd: string; readonly env: NodeJS.ProcessEnv }
+  readonly #options: ChildOptions
   readonly #logFile: string
   #child: ChildProcess | undefined
   #ended: Promise<void> = Promise.resolve()
 
-  constructor(
-    command: readonly string[],
-    options: { readonly cwd: string; readonly env: NodeJS.ProcessEnv },
-    logFile: string,
-  ) {
+  constructor(command: readonly string[], options: ChildOptions, logFile: string) {
     this.command = command
     this.#options = options
     this.#logFile = logFile
