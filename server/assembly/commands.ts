@@ -15,6 +15,7 @@ import { serveAuditSearch } from '../command/token/audit-search.ts'
 import { serveCutoffs } from '../command/token/dry-run.ts'
 import { serveHits } from '../command/token/hits.ts'
 import type { Tokens } from '../token/tokens.ts'
+import { serveOutboxCutoffs } from '../outbox/cutoffs.ts'
 import type { Connections } from './connections.ts'
 import type { Environment } from './environment.ts'
 import type { Fleet } from './fleet.ts'
@@ -42,5 +43,6 @@ export function serveCommands(services: Services): Dispatcher {
   serveHits(services)
   serveAuditSearch(services)
   serveCutoffs(services)
+  serveOutboxCutoffs(services)
   return new Dispatcher(services)
 }

@@ -20,6 +20,7 @@ import { payloadOf } from '../delivery/segment.ts'
 import type { Presence } from '../presence/presence.ts'
 import type { Message } from '../pubsub/registry.ts'
 import type { TokenSessions } from '../token/session/sessions.ts'
+import type { OrderWords } from './cutoffs.ts'
 import { Hold } from './problem.ts'
 import type { Row } from './tables.ts'
 
@@ -34,11 +35,17 @@ export interface CallsHost {
   readonly tokens: Pick<TokenSessions, 'revocation'>
 }
 
+/** A valid revocation, without its cutoff. */
+export interface Revocation {
+  readonly name: RevocationName
+  readonly input: Fields
+}
+
 /** What a row asks for. */
 export interface Call {
   readonly row: Row
   readonly messages?: readonly Message[]
-  readonly revocation?: readonly [name: RevocationName, input: Fields]
+  readonly revocation?: Revocation
   /** Why it is set aside, after its revocation if it has one. */
   readonly error?: string | undefined
 }
@@ -105,16 +112,21 @@ function readRevocation(
   const ofName =
     isUnstated && hasStarSegment(target as string) && onlyLiteralError(target as string)
   const valid = { ...(ofNotes ? bare : input), ...(isUnstated && { pattern: false }) }
-  return { row, revocation: [name, valid], error: (ofName || ofNotes)?.message }
+  return { row, revocation: { name, input: valid }, error: (ofName || ofNotes)?.message }
 }
 
 /** @throws {BackendError} If the operation or its command would reject a value. */
 function check({ tokens }: CallsHost, name: RevocationName, input: Fields): void {
   checkRevocation(name, input)
-  const target = String(input['user'] ?? input['channel'])
-  const [, , ...words] = COMMANDS[name](target, { ...input, beforeMs: 'now' })
-  const read = tokens.revocation.read(words.map(toByteString))
+  const read = tokens.revocation.read(orderOf({ name, input }))
   if ('error' in read) throw new BackendError(fieldsOfLine(read.error))
+}
+
+/** The command that finds a revocation's cutoff. */
+export function orderOf({ name, input }: Revocation): OrderWords {
+  const target = String(input['user'] ?? input['channel'])
+  const [, , ...words] = COMMANDS[name](target, { ...input, beforeMs: 'now', live: true })
+  return words.map(toByteString)
 }
 
 function errorOf(validate: () => void): BackendError | undefined {

@@ -10,7 +10,8 @@ import type { Broker } from '../broker/broker.ts'
 import { idLimitsOf, type IdLimits, type Once } from '../broker/once/once.ts'
 import type { Message } from '../pubsub/registry.ts'
 import type { Counters } from '../stats/counters.ts'
-import { readCall, type Call, type CallsHost } from './calls.ts'
+import { orderOf, readCall, type Call, type CallsHost } from './calls.ts'
+import { cutoffsOf, type CutoffsHost } from './cutoffs.ts'
 import { Hold } from './problem.ts'
 import type { Batch, Outcome } from './tables.ts'
 
@@ -24,7 +25,8 @@ const CONCURRENT_REVOCATIONS = 32
 
 /** The parts of the server that calls act on. */
 export type PerformHost = InProcessHost &
-  CallsHost & { readonly broker: Broker; readonly counters: Counters; readonly log: LineLog }
+  CallsHost &
+  CutoffsHost & { readonly broker: Broker; readonly counters: Counters; readonly log: LineLog }
 
 /** The outcome of a batch, and why it ended early if it failed. */
 export interface Performed extends Outcome {
@@ -76,27 +78,29 @@ export class Performer {
 
   /** @returns The number of leading calls that are done. */
   async #revokeAll(batch: Batch, run: readonly Call[], result: Performed): Promise<number> {
+    // A statement that changes many rows often repeats a call. All of them committed before this cutoff.
+    const keys = run.map(({ revocation }) => JSON.stringify(revocation))
+    const distinct = [...new Set(keys)].map((key) => run[keys.indexOf(key)] as Required<Call>)
+    const orders = distinct.map(({ revocation }) => orderOf(revocation))
+    const cutoffs = await cutoffsOf(this.#host, orders)
     // A revocation drops its readers' queued output, so the messages before it are written first.
     await this.#host.scheduler.timeSlice().next()
     while (!batch.hasLease) await batch.ping()
     if (!this.#mayContinue()) return 0
-    // A statement that changes many rows often repeats a call. All of them committed before this cutoff.
-    const started = new Map<string, Promise<BackendError | undefined>>()
-    const errors = await Promise.all(
-      run.map((call) =>
-        started.getOrInsertComputed(JSON.stringify(call.revocation), () => this.#revoke(call)),
-      ),
-    )
+    const errors = await Promise.all(distinct.map((call, at) => this.#revoke(call, cutoffs[at])))
     const at = errors.findIndex((error) => error !== undefined)
-    if (at === -1) return run.length
-    result.hold = failedAt(run[at] as Call, `${errors[at]?.code} ${errors[at]?.message}`)
-    return at
+    const failed = distinct[at]
+    if (!failed) return run.length
+    result.hold = failedAt(failed, `${errors[at]?.code} ${errors[at]?.message}`)
+    return run.indexOf(failed)
   }
 
-  /** Without `beforeMs`, the cutoff is the present, which follows the commit. */
-  async #revoke({ row, revocation }: Call): Promise<BackendError | undefined> {
+  async #revoke(
+    { row, revocation: { name, input } }: Required<Call>,
+    beforeMs: number | undefined,
+  ): Promise<BackendError | undefined> {
     try {
-      if (revocation) await this.#invoke(...revocation, {})
+      await this.#invoke(name, { ...input, beforeMs }, {})
     } catch (error) {
       if (!(error instanceof BackendError)) throw error
       if (error.code !== 'MISCONF') return error

@@ -17,6 +17,9 @@ import { Batch, peek, type Outcome, type State } from './tables.ts'
 const BUSY_MS = 5
 const IDLE_MS = 50
 
+/** Rows count as coming for so long after a batch. */
+const BUSY_FOR_MS = 100
+
 /** A long transaction elsewhere keeps deleted rows, which makes polls slow. They then come less often. */
 const REST_PER_POLL_TIME = 5
 const MAX_REST_MS = 5_000
@@ -48,6 +51,7 @@ export class Relay {
   #timer: Timer | undefined
   #polling: Promise<void> | undefined
   #hold: Hold | undefined
+  #busyUntilMs = 0
   #isStopped = false
 
   constructor(host: RelayHost) {
@@ -112,11 +116,12 @@ export class Relay {
     if (!batch) {
       // Another server may be trying the same row.
       if (oldestId === undefined || oldestId !== this.#hold?.id) this.#report(undefined)
-      return Math.max(IDLE_MS, restMs)
+      return Math.max(clock.monotonicMs() < this.#busyUntilMs ? BUSY_MS : IDLE_MS, restMs)
     }
     const hold = await this.#relay(batch).finally(() => batch.stopPings())
     this.#report(hold)
     if (hold) return IDLE_MS
+    this.#busyUntilMs = clock.monotonicMs() + BUSY_FOR_MS
     return batch.isFull ? 0 : Math.max(BUSY_MS, restMs)
   }
 

@@ -109,7 +109,12 @@ const PARTS = {
       await bed.client.query('insert into items select generate_series(1, 10000), 0')
       const title = `commits a second, with a flush ${flushMs} ms longer`
       await compare(title, ['without', 'outbox'], async (kind) => {
-        const call = kind === 'outbox' ? `select ${messageOf(200).replace('n %', ':id %')};` : ''
+        const json = JSON.stringify({
+          operation: 'publish',
+          channel: 'room:1',
+          payload: 'x'.repeat(200),
+        })
+        const call = kind === 'outbox' ? `select respcast.send('${json}');` : ''
         const script = join(bed.postgres.dir, 'script.sql')
         const update = 'update items set n = n + 1 where id = :id;'
         writeFileSync(script, `\\set id random(1, 10000)\nbegin;\n${update}\n${call}\ncommit;\n`)
@@ -146,7 +151,9 @@ const PARTS = {
         }
         await Promise.all(writers.map(write))
         await sleep(500)
-        const shown = [50, 99, 100].map((rank) => percentile(delays, rank).toFixed(0)).join(' / ')
+        const shown = [50, 99, 99.999]
+          .map((rank) => percentile(delays, rank).toFixed(0))
+          .join(' / ')
         console.log(
           `${kind} at ${rate} a second, ms p50 / p99 / worst of ${delays.length}: ${shown}`,
         )

@@ -42,9 +42,8 @@ export const OUTBOX_MUTANTS: readonly OutboxMutant[] = [
   {
     name: 'the cutoff is the time of the call, before the commit',
     file: 'server/outbox/perform.ts',
-    search: 'this.#invoke(...revocation, {})',
-    replace:
-      'this.#invoke(revocation[0], { ...revocation[1], beforeMs: Math.ceil(row.time / 1000) }, {})',
+    search: '{ ...input, beforeMs }',
+    replace: '{ ...input, beforeMs: Math.ceil(row.time / 1000) }',
     breaks: 3,
     faults: [],
   },

@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { UNKNOWN } from '../../../server/broker/answer.ts'
 import { startRelay, usePostgres } from '../../support/outbox/bed.ts'
+import { openReader } from '../../support/outbox/reader.ts'
 import { commandWith, envOf } from '../../support/programs/command-env.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'
 import { connectDatabase, DATABASE_PASSWORD } from '../../support/topologies/postgres.ts'
@@ -98,6 +99,26 @@ test('a revocation that fails holds later messages, and is repeated', async () =
   full.mockRestore()
   await expect.poll(() => ann.messages).toEqual(['secret'])
   expect(bob.messages).toEqual([])
+})
+
+test('a recheck covers a session on another gateway whose token is from a clock that is ahead', async () => {
+  const { url, query } = await newDatabase()
+  const upstream = (await untilEnd(startStandalone())).url
+  const other = await untilEnd(
+    GatewayProcess.start({ upstream, directives: ['--jwt-leeway', '60'] }),
+  )
+  await startRelay(url, { upstream, 'jwt-leeway': '60' })
+  const pageOf = async (user: string) => {
+    const token = await other.mint(user, undefined, Date.now() + 50_000)
+    const reader = await openReader({ url: other.wsUrl, token }, 'news')
+    onTestFinished(() => reader.close())
+    return reader
+  }
+  const [ann, zoe] = [await pageOf('ann'), await pageOf('zoë')]
+  await query(`select respcast.recheck(name) from unnest('{bob,bob,zoë}'::text[]) as name;
+    select respcast.publish('news', 'secret')`)
+  await expect.poll(() => ann.messages).toEqual(['secret'])
+  expect(zoe.messages).toEqual([])
 })
 
 test('a revocation that is not durable counts as confirmed, and is reported', async () => {
