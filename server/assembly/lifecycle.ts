@@ -53,7 +53,7 @@ export function lifecycle(core: Subsystems) {
       core.presence.start()
       core.broker.start()
       core.sweeper.start()
-      core.outageNotices.start(relay !== undefined)
+      core.outageNotices.start(relay)
       core.startup.begin([core.brokerStatus, core.history, core.presence])
       health.start()
       relay?.start()

@@ -28,6 +28,11 @@ const SHARING_MS = 5_000
 /** The reason for a pause: all subscriptions of a kind are affected, or some plain ones. */
 type Cause = PausedScope | Interruption
 
+interface Outbox {
+  /** Committed changes may be waiting in the database, for any channel. */
+  readonly isLate: boolean
+}
+
 interface OutageParts {
   readonly broker: Pick<Broker, 'interruptions'>
   readonly brokerStatus: Pick<BrokerStatus, 'problems' | 'figures'>
@@ -65,6 +70,7 @@ export class OutageNotices {
   /** When it last reported such a loss, or that of a peer. */
   #reportedMs = -Infinity
   #hasServed = false
+  #outbox: Outbox | undefined
   #timer: Timer | undefined
 
   constructor(parts: OutageParts) {
@@ -80,10 +86,11 @@ export class OutageNotices {
     })
   }
 
-  /** @param hasOutbox Without an upstream, only an outbox can cause an outage. */
-  start(hasOutbox = false): void {
+  /** @param outbox Without an upstream, only an outbox can cause a pause or an outage. */
+  start(outbox?: Outbox): void {
     const { brokerStatus, sharedClock } = this.#parts
-    if (brokerStatus.figures || hasOutbox)
+    this.#outbox = outbox
+    if (brokerStatus.figures || outbox)
       this.#timer = sharedClock.every(CHECK_MS, () => this.#check())
   }
 
@@ -191,6 +198,7 @@ export class OutageNotices {
     if (control.refusal !== undefined && this.#hasServed) yield 'plain'
     if (history.isInterrupted) yield 'history'
     if (presence.store.problems.length > 0 && this.#hasServed) yield 'presence'
+    if (this.#outbox?.isLate) yield* ['plain', 'history'] as const
     yield* broker.interruptions
   }
 

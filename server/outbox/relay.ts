@@ -22,7 +22,10 @@ const BUSY_FOR_MS = 100
 
 /** A long transaction elsewhere keeps deleted rows, which makes polls slow. They then come less often. */
 const REST_PER_POLL_TIME = 5
-const MAX_REST_MS = 5_000
+const MAX_REST_MS = 2_000
+
+/** Pages stop saying `live` once a call may have waited so long. */
+const LATE_MS = 5_000
 
 /** The wait after a failure that has happened before. */
 const RETRY_MS = 1_000
@@ -52,6 +55,8 @@ export class Relay {
   #polling: Promise<void> | undefined
   #hold: Hold | undefined
   #busyUntilMs = 0
+  /** Every call that was committed before this monotonic time has been relayed, by any server. */
+  #relayedUntilMs = 0
   #isStopped = false
 
   constructor(host: RelayHost) {
@@ -60,11 +65,14 @@ export class Relay {
     this.#performer = new Performer(host, () => this.#mayRelay)
   }
 
+  get isLate(): boolean {
+    return this.#host.clock.monotonicMs() - this.#relayedUntilMs > LATE_MS
+  }
+
   /** A database that is down does not delay or fail the server's start. */
   start(): void {
-    this.#polling = this.#attempt().then((waitMs) => {
-      if (!this.#isStopped) this.#timer = this.#host.clock.after(waitMs, () => this.start())
-    })
+    this.#relayedUntilMs = this.#host.clock.monotonicMs()
+    this.#loop()
   }
 
   async stop(): Promise<void> {
@@ -89,6 +97,12 @@ export class Relay {
     return !this.#isLeaving && !isStarting && control.refusal === undefined
   }
 
+  #loop(): void {
+    this.#polling = this.#attempt().then((waitMs) => {
+      if (!this.#isStopped) this.#timer = this.#host.clock.after(waitMs, () => this.#loop())
+    })
+  }
+
   /** @returns The wait before the next. */
   async #attempt(): Promise<number> {
     const wasHeld = this.#hold !== undefined
@@ -111,6 +125,10 @@ export class Relay {
     counters.outbox.oldestSeconds = oldestSeconds
     const restMs = Math.min(REST_PER_POLL_TIME * pollMs, MAX_REST_MS)
     const hasWork = this.#follow(state).length > state.keys.length || oldestId !== undefined
+    this.#relayedUntilMs = Math.max(
+      this.#relayedUntilMs,
+      clock.monotonicMs() - oldestSeconds * 1000,
+    )
     const isAble = this.#mayRelay && brokerStatus.problems.length === 0
     const batch = hasWork && isAble ? await Batch.take(connection, clock) : undefined
     if (!batch) {

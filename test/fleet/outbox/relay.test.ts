@@ -1,7 +1,8 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { UNKNOWN } from '../../../server/broker/answer.ts'
+import { connectBrowser } from '../../support/client/browser-client.ts'
 import { startRelay, usePostgres } from '../../support/outbox/bed.ts'
-import { openReader } from '../../support/outbox/reader.ts'
+import { openReader, tokenOf } from '../../support/outbox/reader.ts'
 import { commandWith, envOf } from '../../support/programs/command-env.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'
 import { connectDatabase, DATABASE_PASSWORD } from '../../support/topologies/postgres.ts'
@@ -86,6 +87,36 @@ test('the metric and doctor report the age of the oldest call', async () => {
     .poll(async () => (await doctorAt(relay)).check)
     .toMatchObject({ status: 'warning', detail: expect.stringContaining('1 invalid call') })
 })
+
+test.each(['a call holds the outbox', 'the database is unreachable'])(
+  'pages are not live while %s',
+  async (cause) => {
+    const database = await newDatabase()
+    const { proxy, url } = await proxied(database)
+    const relay = await startRelay(url, { history: [['kept']] })
+    const client = connectBrowser(relay.wsUrl, { token: await tokenOf('ann'), codec: 'json' })
+    onTestFinished(() => client.close())
+    const seen = []
+    const subscriptions = ['plain', 'kept'].map((name) =>
+      client.subscribe(name, ({ data }) => void seen.push(data)),
+    )
+    const statuses = () => subscriptions.map(({ status }) => status)
+    await expect.poll(statuses).toEqual(['live', 'live'])
+
+    if (cause.includes('unreachable')) await proxy.stop()
+    await database.query(
+      `select respcast.send('{"operation":"rename"}'), respcast.publish('kept', '1')`,
+    )
+    await expect.poll(statuses).toEqual(['pending', 'pending'])
+    await relay.core.publish('channel', Buffer.from('plain'), Buffer.from('0'))
+    await expect.poll(() => seen).toEqual([0])
+
+    await database.query('delete from respcast.outbox where id = 1')
+    if (cause.includes('unreachable')) await proxy.accept()
+    await expect.poll(statuses).toEqual(['live', 'live'])
+    expect(seen).toEqual([0, 1])
+  },
+)
 
 test('a revocation that fails holds later messages, and is repeated', async () => {
   const { url, query } = await newDatabase()
