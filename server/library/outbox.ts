@@ -1,7 +1,7 @@
 // Writes calls into the application's database transaction. A server relays them after the commit.
 
 import { utf8Length } from '../../shared/base/bytes.ts'
-import { isAwaited, reportUnawaited } from '../../shared/base/unawaited.ts'
+import { reportUnawaited } from '../../shared/base/unawaited.ts'
 import { hasStarSegment, PATTERN_REMEDY } from '../../shared/operations/channel-target.ts'
 import { badArgument } from '../../shared/operations/error.ts'
 import { namedArguments } from '../../shared/operations/methods.ts'
@@ -17,7 +17,7 @@ import {
   type RevocationName,
 } from '../../shared/operations/outbox.ts'
 import type { Flat } from '../../shared/operations/schema.ts'
-import { andThen, type Eventually } from './channels/encode.ts'
+import type { Eventually } from './channels/encode.ts'
 import { familiesOf, type Family } from './channels/family.ts'
 import { eventPayloads, payloadOf } from './channels/payloads.ts'
 import type { AnyChannels, TypedPublishers } from './channels/types.ts'
@@ -93,33 +93,29 @@ export function createOutbox(
   const calls = callsOf(channels === undefined ? undefined : familiesOf(channels))
   return {
     in(transaction) {
-      const send = (call: Call): Promise<void> => written(write(transaction, textOf(call)))
-      const methods = Object.entries(calls).map(([name, callOf]) => [name, methodOf(callOf, send)])
+      const methods = Object.entries(calls).map(([name, callOf]) => {
+        // It writes before it returns: a later write could follow a rollback, and would then commit by itself.
+        const run = async (args: unknown[]): Promise<void> =>
+          written(write(transaction, textOf(callOf(...args))))
+        return [name, (...args: unknown[]) => reportUnawaited(run(args), report)]
+      })
       return Object.fromEntries(methods) as object
     },
   }
 }
 
-/** Writes within the call if it can: a later write could follow a rollback, and would then commit by itself. */
-function methodOf<Args extends unknown[]>(
-  callOf: (...args: Args) => Eventually<Call>,
-  send: (call: Call) => Promise<void>,
-): (...args: Args) => Promise<void> {
-  return (...args) => {
-    const run = async (): Promise<void> => {
-      const call = callOf(...args)
-      if (!(call instanceof Promise)) return send(call)
-      const ready = await call
-      // An `await` of the result shows one microtask after the call.
-      await Promise.resolve()
-      if (isAwaited(result)) return send(ready)
-      throw badArgument('the call', "must be awaited, because the channel's schema is asynchronous")
-    }
-    const result: Promise<void> = reportUnawaited(run(), (error) =>
-      console.warn('respcast: a call was not written to the outbox:', error),
-    )
-    return result
-  }
+function report(error: unknown): void {
+  console.warn('respcast: a call was not written to the outbox:', error)
+}
+
+/** @throws {BackendError} If a schema has returned a promise. */
+function atOnce<Value>(value: Eventually<Value>): Value {
+  if (!(value instanceof Promise)) return value
+  value.catch(() => {})
+  throw badArgument(
+    'channel',
+    'has an asynchronous schema, which a rollback could overtake. Validate the value first, and publish its JSON with an outbox without channels',
+  )
 }
 
 /** Many database libraries start a query only in its `then`, which `await` would call later. */
@@ -131,27 +127,24 @@ function written(query: PromiseLike<unknown> | undefined): Promise<void> {
 
 function callsOf(
   families: readonly Family[] | undefined,
-): Record<keyof OutboxMethods, (...args: unknown[]) => Eventually<Call>> {
+): Record<keyof OutboxMethods, (...args: unknown[]) => Call> {
   const revocation =
     (name: RevocationName) =>
     (...args: unknown[]): Call => [name, namedArguments(name, args)]
   return {
     publish(channel, data, options) {
       if (options !== undefined) throw badArgument('options', 'are not available in the outbox')
-      const callWith = (payload: unknown): Call => ['publish', { channel, payload }]
-      const payload = families && payloadOf(families, channel, data)
-      return payload instanceof Promise ? payload.then(callWith) : callWith(payload ?? data)
+      const payload = families ? atOnce(payloadOf(families, channel, data)) : data
+      return ['publish', { channel, payload }]
     },
     emit(given, event, data, options = {}) {
       checkOptions(options as EventOptions, { except: 'checked at use' })
       const { channels, message } = eventFor(given, event as string, data, options as EventOptions)
-      return andThen(
-        families ? eventPayloads(families, channels, message) : encodeUndeclared(channels, message),
-        (payloads): Call => [
-          'publish',
-          { messages: channels.map((channel, at) => ({ channel, payload: payloads[at] })) },
-        ],
-      )
+      const payloads = families
+        ? atOnce(eventPayloads(families, channels, message))
+        : encodeUndeclared(channels, message)
+      const messages = channels.map((channel, at) => ({ channel, payload: payloads[at] }))
+      return ['publish', { messages }]
     },
     recheck: revocation('recheck'),
     recheckChannel: revocation('recheckChannel'),

@@ -28,8 +28,3 @@ export function reportUnawaited<Value>(
   })
   return observed
 }
-
-/** Reports whether the caller has used a result of {@link reportUnawaited}. */
-export function isAwaited(result: Promise<unknown>): boolean {
-  return result instanceof Observed && result.isUsed
-}

@@ -59,6 +59,7 @@ test('without channels, it takes text and bytes, and writes an event once for al
 test.each([
   [typed, 'publish', ['ticket:7', { id: 'seven' }], "payload for 'ticket:{id}' is invalid"],
   [typed, 'publish', ['other', {}], 'channel "other"'],
+  [typed, 'publish', ['slow:1', 1], 'has an asynchronous schema'],
   [typed, 'emit', ['room:1', 'waving'], 'undeclared event'],
   [plain, 'publish', ['a', { id: 7 }], 'payload must be a string'],
   [plain, 'publish', ['a', 'é'.repeat(500_000)], 'must be at most 1000000 bytes'],
@@ -76,14 +77,6 @@ test.each([
     message: expect.stringContaining(message),
   })
   expect(calls).toEqual([])
-})
-
-test('with an asynchronous schema, only a call that is awaited is written', async () => {
-  const [calls, warn] = [[], warnings()]
-  void typed.in(calls).publish('slow:1', 1)
-  await typed.in(calls).publish('slow:1', 2)
-  await expect.poll(() => String(warn.mock.calls[0])).toContain('must be awaited')
-  expect(calls).toMatchObject([{ payload: '2' }])
 })
 
 test("rejects with the database's error, and logs it if the call is not awaited", async () => {
