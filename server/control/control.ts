@@ -119,6 +119,8 @@ export interface Control {
   readonly nodes: readonly KnownNode[]
   /** When the lease of an embedded gateway last ended without a tombstone, by {@link upstreamMs}. Undefined on a standalone server. */
   readonly lostPublisherMs?: number
+  /** The random id of the namespace in its upstream, which changes if that loses its state. Empty until it is read. */
+  readonly epoch?: string
   /** Asks all gateways and the upstream what is subscribed to. Undefined alone. */
   readonly questions: Pick<Questions, 'counts' | 'names' | 'patterns'> | undefined
   /** Read-only calls to and from the other gateways. Undefined on a standalone server. */

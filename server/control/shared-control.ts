@@ -415,6 +415,10 @@ export class SharedControl implements Control, ControlUser {
     return this.#until(() => this.#lease.isRenewedSince(sinceMs))
   }
 
+  get epoch(): string {
+    return this.#follower.position.epoch
+  }
+
   /** Rereads the shared state after the next heartbeat, as a restart would: the old signing keys may have rejected some of it. */
   keysRotated(): void {
     this.#hasNewKeys = true

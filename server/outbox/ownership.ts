@@ -1,7 +1,7 @@
 // A row reaches only the pages of the server or fleet that takes it. These checks keep other servers from taking rows unnoticed.
 
 import { randomUUID } from 'node:crypto'
-import type { Settings } from '../config/settings.ts'
+import type { Control } from '../control/control.ts'
 import type { TrustedIssuers } from '../token/verify/trusted-issuers.ts'
 import { Hold } from './problem.ts'
 import type { State } from './tables.ts'
@@ -9,23 +9,25 @@ import type { State } from './tables.ts'
 /** The parts of the server that identify its deployment. */
 export interface OwnershipHost {
   readonly authenticator: { readonly issuers: Pick<TrustedIssuers, 'byIss'> }
-  readonly config: Settings
+  readonly control: Pick<Control, 'epoch'>
 }
 
 /** Compares this server with those that have relayed before. */
 export class Ownership {
-  /** The gateways of a namespace share their messages, so they count as one. */
-  readonly relay: string
   readonly #host: OwnershipHost
+  readonly #standalone = `standalone ${randomUUID()}`
+  /** Each value that {@link relay} has had. */
+  readonly #own = new Set<string>()
   #seenBatches: string | undefined
 
   constructor(host: OwnershipHost) {
-    const { config } = host
     this.#host = host
-    this.relay =
-      config.text('upstream') === ''
-        ? `standalone ${randomUUID()}`
-        : `namespace ${config.text('upstream-namespace')}`
+  }
+
+  /** The gateways of a namespace share their messages, so they count as one. Its name would not tell two upstreams apart. */
+  get relay(): string {
+    const { epoch } = this.#host.control
+    return epoch === undefined ? this.#standalone : `namespace ${epoch}`
   }
 
   /**
@@ -48,7 +50,7 @@ export class Ownership {
   hasMissedRows({ relay, batches }: State): boolean {
     const isNew = (this.#seenBatches ?? batches) !== batches
     this.#seenBatches = batches
-    return isNew && relay !== this.relay
+    return !this.#own.add(this.relay).has(relay) && isNew
   }
 
   /** A thumbprint of a secret is a slow hash. A provider rotates its keys, so its URL stands for them, without a query that may be secret. */

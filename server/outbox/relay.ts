@@ -97,6 +97,10 @@ export class Relay {
     return !this.#isLeaving && !isStarting && control.refusal === undefined
   }
 
+  get #isConnected(): boolean {
+    return this.#mayRelay && this.#host.brokerStatus.problems.length === 0
+  }
+
   #loop(): void {
     this.#polling = this.#attempt().then((waitMs) => {
       if (!this.#isStopped) this.#timer = this.#host.clock.after(waitMs, () => this.#loop())
@@ -120,7 +124,7 @@ export class Relay {
   }
 
   async #poll(connection: Connection): Promise<number> {
-    const { brokerStatus, clock, counters } = this.#host
+    const { clock, counters } = this.#host
     const { state, oldestId, oldestSeconds, pollMs } = await peek(connection)
     counters.outbox.oldestSeconds = oldestSeconds
     const restMs = Math.min(REST_PER_POLL_TIME * pollMs, MAX_REST_MS)
@@ -129,8 +133,7 @@ export class Relay {
       this.#relayedUntilMs,
       clock.monotonicMs() - oldestSeconds * 1000,
     )
-    const isAble = this.#mayRelay && brokerStatus.problems.length === 0
-    const batch = hasWork && isAble ? await Batch.take(connection, clock) : undefined
+    const batch = hasWork && this.#isConnected ? await Batch.take(connection, clock) : undefined
     if (!batch) {
       // Another server may be trying the same row.
       if (oldestId === undefined || oldestId !== this.#hold?.id) this.#report(undefined)
@@ -156,7 +159,8 @@ export class Relay {
   #follow(state: State): string[] {
     const { outageNotices, peerLog } = this.#host
     const keys = this.#ownership.keysAfter(state)
-    if (this.#ownership.hasMissedRows(state)) {
+    // Otherwise it may not know its fleet's current id.
+    if (this.#isConnected && this.#ownership.hasMissedRows(state)) {
       outageNotices.noteLoss()
       this.#host.counters.outbox.splits++
       peerLog.write('outboxSplit', () => ({ other: state.relay }))
