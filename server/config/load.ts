@@ -16,6 +16,7 @@ import { ConfigError, expandIncludes, readConfigFile } from './parse.ts'
 import type { SourceKind, Statement } from './parse.ts'
 import { defaultSetting, defaultSettings, Settings, settingOf, valueOf } from './settings.ts'
 import type { Setting, SettingMap } from './settings.ts'
+import { hasPassword } from './tables/outbox.ts'
 import { loginOf } from './upstream-url.ts'
 import { parseValue, TRAILING_COMMENT } from './values.ts'
 import { normalizeWords } from './words.ts'
@@ -156,27 +157,33 @@ function tightenDefaults(settings: Map<string, Setting>): void {
   }
 }
 
+/** Where else to put the secret of a statement. Undefined if it has none. */
+function secretRemedy({ name, secret }: Directive, statement: Statement): string | undefined {
+  if (secret) return `Use --${name}-file <path>.`
+  if (name === 'issuer' && holdsSecret(statement.words))
+    return 'Use the -file variant of the property.'
+  if (name === 'upstream' && loginStatements(statement).length > 0)
+    return 'Put the URL in RESPCAST_CONF_UPSTREAM, or use --upstream-password-file <path>.'
+  if (name === 'outbox' && statement.words.some(hasPassword))
+    return 'Put the URL in RESPCAST_CONF_OUTBOX, or the password in PGPASSWORD.'
+  return undefined
+}
+
 function applyStatement(
   settings: Map<string, Setting>,
   directive: Directive,
   statement: Statement,
 ): void {
-  const isSecret = directive.secret ?? (directive.name === 'issuer' && holdsSecret(statement.words))
-  const hasLogin = directive.name === 'upstream' && loginStatements(statement).length > 0
-  if ((isSecret || hasLogin) && statement.kind === 'command-line') {
+  const remedy = statement.kind === 'command-line' ? secretRemedy(directive, statement) : undefined
+  if (remedy !== undefined) {
     const reason =
       'secrets are not allowed on the command line, where other users of the machine can read them'
-    const file = directive.secret
-      ? `--${directive.name}-file <path>`
-      : 'the -file variant of the property'
     throw new ConfigError(
       statement.where,
       `--${statement.name} ...`,
       statement.name,
       reason,
-      hasLogin
-        ? 'Put the URL in RESPCAST_CONF_UPSTREAM, or use --upstream-password-file <path>.'
-        : `Use ${file}.`,
+      remedy,
     )
   }
   if (hasTrailingComment(directive, statement.words, statement.hashes)) {

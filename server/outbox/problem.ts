@@ -17,10 +17,15 @@ export class Hold extends Error implements OutboxProblem {
 const MIGRATE = 'Run the SQL that "respcast outbox schema" prints, as in docs/guides/outbox.md.'
 const LOGIN = 'Check the user and password in the directive outbox.'
 
-/** By SQLSTATE. */
+const CERTIFICATE = 'Add sslrootcert=<file> to the URL, with the certificate of its authority.'
+
+/** By SQLSTATE, or the code of Node.js. */
 const REMEDIES: Readonly<Record<string, string>> = {
   '28000': LOGIN,
   '28P01': LOGIN,
+  DEPTH_ZERO_SELF_SIGNED_CERT: CERTIFICATE,
+  SELF_SIGNED_CERT_IN_CHAIN: CERTIFICATE,
+  UNABLE_TO_VERIFY_LEAF_SIGNATURE: CERTIFICATE,
   '25006': 'Point the directive outbox at the primary, not at a replica.',
   '42501': `${MIGRATE} Another role than its owner needs the grants that are listed there.`,
 }
@@ -35,6 +40,8 @@ export function databaseHold(error: unknown, action = 'cannot use the database')
   const code = codeOf(error)
   // A host with several addresses fails with an AggregateError, which has no message.
   const cause = (error as Error).message || code
-  const remedy = REMEDIES[code] ?? 'Check that PostgreSQL runs, and the directive outbox.'
+  const remedy =
+    REMEDIES[code] ??
+    'Check that PostgreSQL runs, and the address and password in the directive outbox.'
   return new Hold(`${action}: ${cause}`, remedy)
 }

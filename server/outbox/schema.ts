@@ -64,10 +64,20 @@ begin
     select respcast.publish(channel, cast(payload as text))
   $$;
 
-  create function respcast.emit(channel text, event text, data jsonb default null)
+  create function respcast.emit(channel text, event text, data json)
   returns bigint language sql as $$
     select respcast.publish(channel, case when event <> '' then
       json_build_object('event', event, 'data', data) end)
+  $$;
+
+  create function respcast.emit(channel text, event text, data jsonb)
+  returns bigint language sql as $$
+    select respcast.emit(channel, event, cast(data as json))
+  $$;
+
+  create function respcast.emit(channel text, event text, data text default null)
+  returns bigint language sql as $$
+    select respcast.emit(channel, event, cast(data as json))
   $$;
 
   create function respcast.recheck(subject text) returns bigint language sql as $$
@@ -81,10 +91,11 @@ begin
       'operation', 'recheckChannel', 'channel', channel, 'pattern', pattern) as text))
   $$;
 
+  -- A long message must not make the call too large to be read.
   create function respcast.sign_out(subject text, message text default null)
   returns bigint language sql as $$
     select respcast.send(cast(json_build_object(
-      'operation', 'signOut', 'user', subject, 'message', message) as text))
+      'operation', 'signOut', 'user', subject, 'message', left(message, 10000)) as text))
   $$;
 
   -- Moves a dead letter to the end of the outbox.

@@ -15,6 +15,8 @@ export interface ServerOptions {
   readonly directives?: Directives
   /** Without an issuer nobody can log in by token. */
   readonly issuer?: boolean
+  /** Variables, for directives with a secret. */
+  readonly env?: Readonly<Record<string, string>>
   readonly clock?: Clock
   /** A file that gets the log. */
   readonly logFile?: string
@@ -50,7 +52,7 @@ export interface TestGateway {
 export async function startServer(options: ServerOptions = {}): Promise<TestGateway> {
   const dir = mkdtempSync(join(tmpdir(), 'respcast-'))
   const argv = ['--bind', '127.0.0.1', '--dir', dir]
-  const env: Record<string, string> = {}
+  const env = { ...options.env }
   if (options.issuer ?? true) {
     argv.push('--jwt-issuer', TEST_ISSUER, '--jwt-audience', TEST_AUDIENCE)
     env['RESPCAST_CONF_JWT_SECRET'] = TEST_SECRET.toString()

@@ -10,13 +10,20 @@ export const OUTBOX = {
     {
       ...AT_START,
       sensitive: true,
-      check: ([url = '']) => {
-        if (url !== '' && !/^postgres(ql)?:\/\//.test(url))
-          return 'argument must be a URL such as postgres://user:password@host:5432/database'
-        return UNESCAPED.test(url)
-          ? 'percent-encode the characters / ? and # in the password'
-          : undefined
-      },
+      check: ([url = '']) => (url === '' ? undefined : problemOf(url)),
     },
   ),
+}
+
+/** Reports whether a URL has a password, in its login or as a parameter. */
+export function hasPassword(url: string): boolean {
+  return /^[^/]*\/\/[^/]*:[^/]*@|[?&]password=/.test(url)
+}
+
+function problemOf(url: string): string | undefined {
+  if (UNESCAPED.test(url)) return 'percent-encode the characters / ? and # in the password'
+  // A URL of a Unix socket may have a user and no host.
+  return /^postgres(ql)?:\/\//.test(url) && URL.canParse(url.replace('@/', '@socket/'))
+    ? undefined
+    : 'argument must be a URL with one host, such as postgres://user:password@host:5432/database'
 }

@@ -42,10 +42,9 @@ async function startBed(settings: Record<string, string> = {}) {
   const client = stack.adopt(await connectDatabase(url), (each) => each.end())
   await client.query(SCHEMA_SQL)
   let upstream: string | undefined
-  const gateway = async (directives: string[], env?: NodeJS.ProcessEnv) => {
-    const history = upstream ? ['--history', HISTORY] : []
-    const all = [...history, ...directives]
-    return keep(await GatewayProcess.start({ upstream, directives: all, env }))
+  const gateway = async (outbox?: string, env?: NodeJS.ProcessEnv) => {
+    const directives = upstream ? ['--history', HISTORY] : []
+    return keep(await GatewayProcess.start({ upstream, directives, outbox, env }))
   }
   const isEmpty = async () =>
     !(await client.query('select from respcast.outbox order by id limit 1')).rowCount
@@ -57,7 +56,7 @@ async function startBed(settings: Record<string, string> = {}) {
     useUpstream: async () => void (upstream = `redis://127.0.0.1:${keep(await Node.start()).port}`),
     /** Returns its RESP port. */
     async relay(kind: string): Promise<{ port: number; pid: number }> {
-      if (kind === 'outbox') return gateway(['--outbox', url])
+      if (kind === 'outbox') return gateway(url)
       const port = await freePort()
       const directives = { port, ...(upstream && { upstream, history: HISTORY }) }
       const command = [
@@ -130,7 +129,7 @@ const PARTS = {
     for (const kind of ['outbox', 'baseline']) {
       await using bed = await startBed()
       await bed.useUpstream()
-      const { wsUrl } = await bed.gateway([])
+      const { wsUrl } = await bed.gateway()
       await bed.relay(kind)
       let delays: number[] = []
       const page = await openReader({ url: wsUrl, token: await tokenOf('ann') }, 'news', (text) =>
@@ -189,7 +188,7 @@ const PARTS = {
     await compare('rechecks a second, on two gateways', Object.keys(calls), async (kind) => {
       await using bed = await startBed()
       await bed.useUpstream()
-      await bed.gateway([])
+      await bed.gateway()
       await bed.relay('outbox')
       return await bed.drain(calls[kind], 2_000)
     })
@@ -199,7 +198,7 @@ const PARTS = {
   async idle() {
     for (const kind of ['none', 'outbox', 'baseline']) {
       await using bed = await startBed()
-      const server = await (kind === 'none' ? bed.gateway([]) : bed.relay(kind))
+      const server = await (kind === 'none' ? bed.gateway() : bed.relay(kind))
       await sleep(10_000)
       const { rows } = await bed.client.query(
         'select pid from pg_stat_activity where datname = current_database() and pid <> pg_backend_pid()',
@@ -217,7 +216,7 @@ const PARTS = {
       await using bed = await startBed()
       if (where !== 'standalone') await bed.useUpstream()
       const env = { NODE_OPTIONS: '--max-old-space-size=256' }
-      const server = await bed.gateway(['--outbox', bed.url], env)
+      const server = await bed.gateway(bed.url, env)
       const page = await openReader(server, 'room:7')
       const rate = await bed.drain(messageOf(200), 1_000_000)
       await sleep(500)

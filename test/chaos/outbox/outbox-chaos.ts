@@ -88,6 +88,8 @@ async function reportOf(scene: Scene) {
     invalid: commits.flatMap(({ invalid }) => invalid ?? []),
     deadLetters,
   })
+  if (stage.relays.some(({ log }) => log.includes('another server takes calls')))
+    found.push({ promise: 6, text: 'a relay took its own fleet for another' })
   const distinct = new Set(observed.map(({ serial, step }) => `${serial}.${step}`)).size
   return {
     violations: [...scene.violations, ...found],

@@ -49,9 +49,11 @@ export class Stage {
     this.gate = this.#keep(await TcpProxy.start(this.upstream?.port ?? port))
     for (let at = 0; at < (this.upstream ? 2 : 1); at++) {
       const url = `${this.upstream ? this.url : databaseUrl(this.gate.port)}?application_name=relay${at}`
-      const directives = ['--outbox', url, '--upstream-lease', '3', '--upstream-rejoin-wait', '2']
+      const directives = ['--upstream-lease', '3', '--upstream-rejoin-wait', '2']
       const upstream = this.upstream && `redis://127.0.0.1:${this.gate.port}`
-      this.relays.push(this.#keep(await GatewayProcess.start({ dist, upstream, directives })))
+      this.relays.push(
+        this.#keep(await GatewayProcess.start({ dist, upstream, directives, outbox: url })),
+      )
     }
     await this.observe()
     await waitUntil('the relays own the outbox', async () => {
@@ -90,9 +92,8 @@ export class Stage {
 
   /** A developer's server with the production database, and another secret. */
   async #startIntruder(dist?: string): Promise<void> {
-    const directives = ['--outbox', this.url]
     const env = { RESPCAST_CONF_JWT_SECRET: 'the secret of a laptop, with more than 32 bytes' }
-    const intruder = this.#keep(await GatewayProcess.start({ dist, directives, env }))
+    const intruder = this.#keep(await GatewayProcess.start({ dist, env, outbox: this.url }))
     await openReader(intruder, CHANNEL, (payload) => this.intruded.push(arrivalOf(payload)))
   }
 

@@ -20,7 +20,7 @@ await client.query(SCHEMA_SQL)
 
 // A relay stores its keys, and a dead letter.
 await client.query("select respcast.publish(null, 'corrected')")
-const relay = await GatewayProcess.start({ directives: ['--outbox', url] })
+const relay = await GatewayProcess.start({ outbox: url })
 const isSetAside = async () =>
   (await client.query('select from respcast.dead_letters')).rowCount > 0
 await waitUntil('the dead letter', isSetAside)

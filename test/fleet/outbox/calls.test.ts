@@ -25,7 +25,9 @@ test.each([
   [send({ operation: 'publish', channel: 'news', payload: 'a\0b' }), 'a\0b'],
   [send({ operation: 'publish', channel: 'news', b64payload: btoa('bytes') }), 'bytes'],
   [send({ operation: 'publish', messages: [{ channel: 'news', payload: 'one' }] }), 'one'],
-  [`respcast.emit('news', 'added', '{"id":7}')`, '{"event" : "added", "data" : {"id": 7}}'],
+  [`respcast.emit('news', 'added', '{"id":7}')`, '{"event" : "added", "data" : {"id":7}}'],
+  ["respcast.emit('news', 'added', to_json(7))", '{"event" : "added", "data" : 7}'],
+  ["respcast.emit('news', 'added', to_jsonb(7))", '{"event" : "added", "data" : 7}'],
 ])('publishes %s', async (call, payload) => {
   const { query, page } = await start()
   await query(between(call))
@@ -74,7 +76,7 @@ test.each([
   ["respcast.sign_out('jwt:ann', 'Bye')", []],
   ["respcast.recheck_channel('news')", []],
   ["respcast.recheck_channel('ne*', true)", []],
-  ["respcast.sign_out('ann', repeat('x', 5000))", ['message must be at most 1024 bytes']],
+  ["respcast.sign_out('ann', repeat('x', 2000000))", ['message must be at most 1024 bytes']],
   [send({ operation: 'recheck', user: 'ann', reason: 7 }), ['reason must be a string']],
 ])('%s removes the reader before the next message', async (call, errors) => {
   const { query, drained, relay, page } = await start()

@@ -18,7 +18,7 @@ function startWith(url: string, secret: string, previous?: string) {
       RESPCAST_CONF_JWT_PREVIOUS_SECRET_UNTIL: `${Math.floor(Date.now() / 1000) + 3600}`,
     }),
   }
-  return untilEnd(GatewayProcess.start({ directives: ['--outbox', url], env }))
+  return untilEnd(GatewayProcess.start({ outbox: url, env }))
 }
 
 const keysIn = async (query) => (await query('select keys from respcast.state'))[0].keys
@@ -52,20 +52,29 @@ test('a rotation passes the outbox on, also while no call comes', async () => {
   await drained()
 })
 
-test('a standalone server whose rows another has taken has its pages reload', async () => {
-  const { url, query, drained } = await newDatabase()
-  const relays = [await startRelay(url), await startRelay(url)]
-  const pages = await Promise.all(relays.map((relay) => relay.page('ann')))
-  await Promise.all(relays.map((relay) => relay.polled()))
-  await query("select respcast.publish('news', 'hello')")
-  await drained()
-  await expect.poll(() => pages.flatMap(({ messages }) => messages)).toEqual(['hello'])
+test.each(['no upstream', 'another upstream'])(
+  'a server with %s whose rows another has taken has its pages reload',
+  async (kind) => {
+    const { url, query, drained } = await newDatabase()
+    const own = async () =>
+      kind === 'no upstream' ? {} : { upstream: (await untilEnd(startStandalone())).url }
+    const relays = [await startRelay(url, await own()), await startRelay(url, await own())]
+    const pages = await Promise.all(relays.map((relay) => relay.page('ann')))
+    // Each has polled once since it was ready.
+    for (const relay of relays) {
+      relay.core.counters.outbox.oldestSeconds = NaN
+      await relay.polled()
+    }
+    await query("select respcast.publish('news', 'hello')")
+    await drained()
+    await expect.poll(() => pages.flatMap(({ messages }) => messages)).toEqual(['hello'])
 
-  const missed = pages.findIndex(({ messages }) => messages.length === 0)
-  await expect.poll(() => pages[missed].pushes).toContain('outage')
-  expect(relays[missed].log()).toContain('Give all servers the same upstream')
-  expect(relays[1 - missed].log()).not.toContain('Give all servers the same upstream')
-})
+    const missed = pages.findIndex(({ messages }) => messages.length === 0)
+    await expect.poll(() => pages[missed].pushes).toContain('outage')
+    expect(relays[missed].log()).toContain('Give all servers the same upstream')
+    expect(relays[1 - missed].log()).not.toContain('Give all servers the same upstream')
+  },
+)
 
 test('gateways, and a server that follows another, report no split', async () => {
   const { url, query, drained } = await newDatabase()

@@ -197,7 +197,7 @@ test('a server that drains leaves the outbox to the others', async () => {
 test('a relay that stops reading within a large batch loses its lock', async () => {
   const database = await newDatabase()
   const { proxy, url } = await proxied(database)
-  const stalled = await untilEnd(GatewayProcess.start({ directives: ['--outbox', url] }))
+  const stalled = await untilEnd(GatewayProcess.start({ outbox: url }))
   const locker = await connectDatabase(database.url)
   onTestFinished(() => locker.end())
   await expect

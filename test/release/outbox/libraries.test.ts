@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { folderWith } from '../../support/folder.ts'
@@ -32,6 +32,12 @@ const LIBRARIES = {
     import { PrismaClient } from './generated/client.ts'
     const prisma = new PrismaClient({ adapter: new PrismaPg({ connectionString: url }) })
     const transaction: Transaction = (work) => prisma.$transaction((tx) => work(tx))`,
+  prisma8: `import postgres from '@prisma/orm-postgres/runtime'
+    import { contractFromJson } from '@prisma/orm-postgres/static'
+    import type { Contract } from './contract.d.ts'
+    import json from './contract.json' with { type: 'json' }
+    const db = postgres({ contract: contractFromJson<Contract>(json), url })
+    const transaction: Transaction = (work) => db.transaction((tx) => work(tx))`,
   kysely: `import { Kysely, PostgresDialect } from 'kysely'
     import pg from 'pg'
     const pool = new pg.Pool({ connectionString: url })
@@ -84,6 +90,14 @@ const TYPED = `import { createOutbox, defineChannels, payload } from 'respcast/b
 const folder = folderWith(
   {
     'typed.ts': TYPED,
+    'contract.prisma': `// use prisma-8
+      capabilities {
+        +postgres15
+        +postgresDriver
+      }
+      model Ticket {
+        id Int @id
+      }`,
     'schema.prisma': `generator client {
       provider = "prisma-client"
       output = "./generated"
@@ -100,12 +114,38 @@ const folder = folderWith(
 )
 
 beforeAll(async () => {
-  const prisma = ['prisma@7', '@prisma/client@7', '@prisma/adapter-pg@7']
+  const prisma = [
+    'prisma@8',
+    '@prisma/orm-postgres@8',
+    'prisma7@npm:prisma@7',
+    '@prisma/client@7',
+    '@prisma/adapter-pg@7',
+  ]
   const others = ['pg', 'postgres', 'drizzle-orm', 'kysely', 'knex']
   await installPacked(folder, [...prisma, ...others, ...pinned('@types/node', '@types/pg')])
   // Only migrations need the engine, which Prisma would download.
-  const offline = { PRISMA_SCHEMA_ENGINE_BINARY: '/bin/false', CHECKPOINT_DISABLE: '1' }
-  await run(folder, 'npx', ['prisma', 'generate'], { ...SHELL, ...offline })
+  const offline = {
+    PRISMA_SCHEMA_ENGINE_BINARY: '/bin/false',
+    CHECKPOINT_DISABLE: '1',
+    DO_NOT_TRACK: '1',
+  }
+  const cli = (name: string, ...args: string[]) => {
+    const root = join(folder, 'node_modules', name)
+    const { bin } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+    return run(folder, process.execPath, [join(root, bin.prisma), ...args], {
+      ...SHELL,
+      ...offline,
+    })
+  }
+  await cli('prisma7', 'generate')
+  // Prisma 7 would reject this file.
+  writeFileSync(
+    join(folder, 'prisma.config.ts'),
+    `import { defineConfig } from '@prisma/orm-postgres/config'
+    import { definePrismaConfig } from 'prisma/config'
+    export default definePrismaConfig({ orm: defineConfig({ contract: './contract.prisma' }) })`,
+  )
+  await cli('prisma', 'contract', 'emit')
   for (const name of Object.keys(LIBRARIES)) {
     writeFileSync(join(folder, `${name}.ts`), namedBlock(GUIDE, `${name}.ts`))
     writeFileSync(join(folder, `use-${name}.ts`), programOf(name))

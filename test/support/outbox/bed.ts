@@ -27,8 +27,10 @@ export function usePostgres() {
 /** Starts a server in this process that relays an outbox, until the test ends. */
 export async function startRelay(outbox: string, directives: Directives = {}) {
   const logFile = join(folderWith(), 'log')
-  const all = { outbox, 'http-api': 'yes', user: [backendUser()], ...directives }
-  const server = await untilEnd(startServer({ directives: all, logFile }))
+  const all = { 'http-api': 'yes', user: [backendUser()], ...directives }
+  const server = await untilEnd(
+    startServer({ directives: all, env: { RESPCAST_CONF_OUTBOX: outbox }, logFile }),
+  )
   const metrics = async () => (await fetch(`http://127.0.0.1:${server.adminPort}/metrics`)).text()
   return {
     ...server,

@@ -23,6 +23,8 @@ export interface GatewayOptions {
   readonly upstream?: string
   /** More of its command line. */
   readonly directives?: readonly string[]
+  /** The directive `outbox`. */
+  readonly outbox?: string
   /** More environment variables, or other values for the default ones. */
   readonly env?: NodeJS.ProcessEnv
   /** The folder of the built program, `dist` by default. */
@@ -100,6 +102,7 @@ export class GatewayProcess {
           RESPCAST_CONF_JWT_ISSUER: TEST_ISSUER,
           RESPCAST_CONF_JWT_AUDIENCE: TEST_AUDIENCE,
           RESPCAST_CONF_JWT_SECRET: TEST_SECRET.toString(),
+          RESPCAST_CONF_OUTBOX: options.outbox,
           ...options.env,
         },
       },

@@ -4,9 +4,9 @@ import { settingsOf } from '../../support/core/settings.ts'
 
 const URL = 'postgres://app:s3cret@db/app'
 
-function errorOf(directives): string {
+function errorOf({ outbox, ...directives }): string {
   try {
-    const config = settingsOf(directives)
+    const config = settingsOf(directives, { RESPCAST_CONF_OUTBOX: outbox })
     addValidators(config)
     config.check()
     return ''
@@ -18,14 +18,17 @@ function errorOf(directives): string {
 test.each([
   URL,
   'postgresql://db',
+  'postgres://app@/app?host=/run/postgresql',
   'postgres://app:s3%2Fcret@[::1]:5432/app?sslmode=verify-full',
   'postgres://app:s3@cret@db/app',
   'postgres:///app?host=/run/postgresql&user=app@tenant',
 ])('accepts %s', (outbox) => expect(errorOf({ outbox })).toBe(''))
 
 test.each([
-  ['mysql://app:s3cret@db/app', 'must be a URL such as postgres://'],
-  ['app:s3cret@db/app', 'must be a URL such as postgres://'],
+  ['mysql://app:s3cret@db/app', 'must be a URL'],
+  ['app:s3cret@db/app', 'must be a URL'],
+  ['postgres://app:s3cret@a:1,b:2/app', 'with one host'],
+  ['postgres://app:s3cret?a=b@db/app', 'must be a URL'],
   ['postgres://app:12/s3cret@db/app', 'percent-encode'],
   ['postgres://app:12/s3=cret@db/app', 'percent-encode'],
   ['postgres://app:s3?cret@db/app', 'percent-encode'],
@@ -43,3 +46,9 @@ test.each([{ 'upstream-control': 'no' }, { 'upstream-control-loss': 'open' }])(
     expect(errorOf({ ...directives, ...weaker })).toContain('outbox requires upstream-control yes')
   },
 )
+
+test('the command line takes a URL only without a password', () => {
+  expect(settingsOf({ outbox: 'postgres://app@db:5432/app' }).text('outbox')).not.toBe('')
+  for (const outbox of [URL, 'postgres://db/app?password=s3cret'])
+    expect(() => settingsOf({ outbox })).toThrow(/^(?![^]*s3cret)[^]*RESPCAST_CONF_OUTBOX/)
+})

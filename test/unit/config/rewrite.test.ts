@@ -11,6 +11,12 @@ function rewritten(text: string, pairs: [string, string][] = [], users: string[]
 }
 
 describe('CONFIG REWRITE', () => {
+  test("does not copy the outbox's URL from the environment", () => {
+    const env = { RESPCAST_CONF_OUTBOX: 'postgres://app:s3cret@db/app' }
+    for (const text of ['', 'outbox postgres://other/app\n'])
+      expect(configOfFile(text, [], env).rewrite(text, [])).not.toContain('s3cret')
+  })
+
   test('leaves a file alone that says what holds, byte by byte', () => {
     const text =
       '# head\n\nport   7000\n\tMAXMEMORY 1GB\n# foot\nsave 60 1\nsave 70 2\nclient-output-buffer-limit slave 1mb 1kb 5\n' +
