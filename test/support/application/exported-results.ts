@@ -38,6 +38,18 @@ const NAMES = ['inbox', 'board', 'chat', 'doc', 'room', 'job']
 const perChannel = (key: string, expression: (name: string) => string) =>
   Object.fromEntries(NAMES.map((name, at) => [`${key}${at}`, expression(name)]))
 
+const outboxRows = (key: string, options: string) => ({
+  [key]: `api.createOutbox({ ${options}write: async (tx: { id: number }) => tx })`,
+  [`${key}Methods`]: `${key}.in({ id: 1 })`,
+  [`${key}Emitted`]: `${key}Methods.emit('chat:1', 'said', 'hello')`,
+  ...Object.fromEntries(
+    ['recheck', 'recheckChannel', 'signOut'].map((name) => [
+      `${key}_${name}`,
+      `${key}Methods.${name}`,
+    ]),
+  ),
+})
+
 /** The generic methods of a backend, whose results depend on their arguments. */
 const backendRows = (key: string, expression: string) => ({
   [key]: expression,
@@ -135,6 +147,8 @@ export const APPLICATIONS: Readonly<Record<string, Application>> = {
       defined: 'api.defineChannels({ news: { schema }, doc: { bytes: true } })',
       ...backendRows('backend', 'api.createBackend()'),
       ...declaredBackendRows('declared', 'api.createBackend({ channels })'),
+      ...outboxRows('outbox', ''),
+      ...outboxRows('declaredOutbox', 'channels, '),
     },
   },
   client: {

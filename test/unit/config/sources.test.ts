@@ -29,7 +29,17 @@ const CANDIDATES: Readonly<Record<DirectiveType, (directive: Directive) => Words
   flags: ({ values = [] }) => [values.slice(-1), values.slice(-2)],
   // à ends in the byte 0xA0, which JavaScript counts as white space.
   string: (directive) =>
-    single('/a/b', 'voilà', 'two words', 'KEA', '2', 'replicas 1', '', directive.default),
+    single(
+      '/a/b',
+      'postgres://app@db/app',
+      'voilà',
+      'two words',
+      'KEA',
+      '2',
+      'replicas 1',
+      '',
+      directive.default,
+    ),
   list: (directive) =>
     split(
       ...['one voilà', '10.0.0.1 10.0.0.2', 'https://a.example https://b.example', '60 1'],
