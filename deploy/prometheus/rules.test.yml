@@ -4,33 +4,6 @@ evaluation_interval: 15s
 tests:
   - interval: 1m
     input_series:
-      - series: 'respcast_outbox_held{instance="a:8081"}'
-        values: '1x30'
-      - series: 'respcast_outbox_oldest_seconds{instance="a:8081"}'
-        values: '45x30'
-      - series: 'respcast_outbox_errors_total{instance="a:8081", kind="set_aside"}'
-        values: '0x15 1x15'
-    alert_rule_test:
-      - alertname: RespcastOutboxHeld
-        eval_time: 20m
-        exp_alerts:
-          - exp_labels: { instance: 'a:8081', severity: 'critical' }
-            exp_annotations:
-              summary: 'a:8081 cannot relay its outbox. Messages and revocations wait in the database.'
-      - alertname: RespcastOutboxLate
-        eval_time: 20m
-        exp_alerts:
-          - exp_labels: { instance: 'a:8081', severity: 'critical' }
-            exp_annotations:
-              summary: 'The oldest call in the outbox of a:8081 has waited for 45s.'
-      - alertname: RespcastOutboxErrors
-        eval_time: 20m
-        exp_alerts:
-          - exp_labels: { instance: 'a:8081', kind: 'set_aside', severity: 'warning' }
-            exp_annotations:
-              summary: 'The outbox of a:8081 has errors of the kind set_aside.'
-  - interval: 1m
-    input_series:
       - series: 'up{job="respcast", instance="a:8081"}'
         values: '0x30'
     alert_rule_test:
@@ -396,6 +369,33 @@ tests:
               summary: 'a:8081 evicts publish ids before their window ends, so a late retry can deliver a message twice.'
   - interval: 1m
     input_series:
+      - series: 'respcast_outbox_held{instance="a:8081"}'
+        values: '1x30'
+      - series: 'respcast_outbox_oldest_seconds{instance="a:8081"}'
+        values: '45x30'
+      - series: 'respcast_outbox_errors_total{instance="a:8081", kind="set_aside"}'
+        values: '0x15 1x15'
+    alert_rule_test:
+      - alertname: RespcastOutboxHeld
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { instance: 'a:8081', severity: 'critical' }
+            exp_annotations:
+              summary: 'a:8081 cannot relay its outbox. Messages and revocations wait in the database.'
+      - alertname: RespcastOutboxLate
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { instance: 'a:8081', severity: 'critical' }
+            exp_annotations:
+              summary: 'The oldest call in the outbox of a:8081 has waited for 45s.'
+      - alertname: RespcastOutboxErrors
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { instance: 'a:8081', kind: 'set_aside', severity: 'warning' }
+            exp_annotations:
+              summary: 'The outbox of a:8081 has errors of the kind set_aside.'
+  - interval: 1m
+    input_series:
       - series: 'up{job="respcast", instance="a:8081"}'
         values: '1x30'
       - series: 'respcast_durable_log_problem{job="respcast", instance="a:8081", log="audit"}'
@@ -473,9 +473,6 @@ tests:
       - series: 'respcast_outbox_errors_total{job="respcast", instance="a:8081", kind="split"}'
         values: '1x30'
     alert_rule_test:
-      - { alertname: RespcastOutboxHeld, eval_time: 20m }
-      - { alertname: RespcastOutboxLate, eval_time: 20m }
-      - { alertname: RespcastOutboxErrors, eval_time: 20m }
       - { alertname: RespcastDown, eval_time: 20m }
       - { alertname: RespcastRevocationsNotDurable, eval_time: 20m }
       - { alertname: RespcastRevocationsNearLimit, eval_time: 20m }
@@ -507,3 +504,6 @@ tests:
       - { alertname: RespcastHookFailing, eval_time: 20m }
       - { alertname: RespcastHookOverloaded, eval_time: 20m }
       - { alertname: RespcastPublishIdsEvicted, eval_time: 20m }
+      - { alertname: RespcastOutboxHeld, eval_time: 20m }
+      - { alertname: RespcastOutboxLate, eval_time: 20m }
+      - { alertname: RespcastOutboxErrors, eval_time: 20m }

@@ -11,6 +11,7 @@ import { Prometheus } from '../../support/programs/prometheus.ts'
 import { connectRaw, connectWebSocket, type RawClient } from '../../support/wire/resp-client.ts'
 import { waitUntil } from '../../support/topologies/ask-node.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'
+import { Postgres } from '../../support/topologies/postgres.ts'
 import { startStandalone, type Standalone } from '../../support/topologies/standalone.ts'
 
 const RULES = join(ROOT, 'deploy/prometheus/rules.yml')
@@ -37,6 +38,7 @@ function filled(expression: string): string {
 
 describe('what deploy/ has for Prometheus and Grafana', () => {
   let upstream: Standalone | undefined
+  let postgres: Postgres | undefined
   const gateways: GatewayProcess[] = []
   const clients: RawClient[] = []
   const pages: RawClient[] = []
@@ -47,11 +49,14 @@ describe('what deploy/ has for Prometheus and Grafana', () => {
 
   beforeAll(async () => {
     upstream = await startStandalone()
+    postgres = await Postgres.start()
+    const outbox = await postgres.createDatabase()
     await once(hook.listen(0, '127.0.0.1'), 'listening')
     const hookUrl = `http://127.0.0.1:${(hook.address() as AddressInfo).port}/`
     for (const at of [0, 1]) {
       gateways[at] = await GatewayProcess.start({
         upstream: upstream.url,
+        outbox,
         directives: ['--history', 'news', '--publish-hook', 'news', hookUrl],
       })
     }
@@ -79,6 +84,7 @@ describe('what deploy/ has for Prometheus and Grafana', () => {
     await prometheus?.stop()
     for (const gateway of gateways) await gateway.stop()
     await upstream?.stop()
+    await postgres?.stop()
     hook.close()
     await loading
   })
