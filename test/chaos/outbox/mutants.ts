@@ -45,7 +45,8 @@ export const OUTBOX_MUTANTS: readonly OutboxMutant[] = [
     search: '{ ...input, beforeMs }',
     replace: '{ ...input, beforeMs: Math.ceil(row.time / 1000) }',
     breaks: 3,
-    faults: [],
+    // The recheck still closes the session. Its token gets in again, which is tried after a fault.
+    faults: ['open-transaction'],
   },
   {
     name: 'a repeat has another id',
