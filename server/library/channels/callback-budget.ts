@@ -1,102 +1,134 @@
-import { after, sleep, type Timer } from '../../../shared/base/clock.ts'
+// Queues the application's callbacks across token requests. Each template has a `Lane`, which says who may start.
+
+import { monotonicMs, sleep } from '../../../shared/base/clock.ts'
 import { isRequestScoped } from '../requests/runtime.ts'
-import { Lane, type Census, type Claimant, type Slot, type Waiter } from './callback-lane.ts'
-import { CALLBACK_MS } from './callback-pace.ts'
+import { Lane, type Owner, type Slot } from './callback-lane.ts'
 
-/** While callbacks wait, the budget looks for overdue ones this often. */
-const TICK_MS = 50
+/** The time limit of a channel's callback, and of the wait for a slot. */
+export const CALLBACK_MS = 5_000
 
-/** Waits for {@link CALLBACK_MS}, unless the controller is aborted or the page has gone. */
-export async function waitFor(wait: AbortController, { waits }: Claimant): Promise<void> {
-  waits.add(wait)
-  await sleep(CALLBACK_MS, wait.signal)
-  waits.delete(wait)
+/** The limits without a number as `concurrency`. With a pool of ten, the application's own query then waits for a few of ours. */
+const DEFAULT_LIMITS = { total: 32, templateShare: 7 / 8 }
+
+/** With `auto`, a template gains a slot for each such time that its oldest request has waited. */
+const WAIT_PER_SLOT_MS = 10
+
+/** The request for which callbacks run. */
+export interface Claimant extends Omit<Owner, 'tenant'> {
+  /** Monotonic. Older requests go first, so that some finish when not all can. */
+  readonly sinceMs: number
+  /** Its channels stay live meanwhile, so pages that wait for theirs go first. */
+  readonly canWait?: boolean
+  /** The route's option. */
+  readonly concurrency: number | 'auto' | undefined
+  /** Aborted when the page has gone. */
+  readonly signal: AbortSignal
+  /** Aborted with `signal`. Node.js would warn of as many listeners. */
+  readonly waits: Set<AbortController>
 }
 
 /** Ends a slot. Call it when the callback has really ended, also long after its timeout. */
 export type Release = (hasAnswered: boolean) => void
 
-/** Bounds the application's callbacks across token requests. */
+interface Waiter extends Claimant, Owner {
+  admit(slot: Slot): void
+}
+
+interface Queue {
+  readonly lane: Lane
+  /** Oldest request first. */
+  readonly waiting: Waiter[]
+  /** The slots gained with `auto`, which take none from other templates. */
+  growth: number
+}
+
+/** Bounds the callbacks that run at once. */
 export class CallbackBudget {
-  readonly #lanes = new Map<string, Lane>()
-  #tick: Timer | undefined
+  readonly #queues = new Map<string, Queue>()
 
   /**
    * Waits for a slot. The caller runs the callback, so that it has the `AsyncLocalStorage` of its own request.
    *
-   * @param tenant Callbacks with the same one are likely to hang together.
-   * @param isEmptyHanded Reports whether the request would get 503 without this slot.
    * @returns Undefined if the request is shed, or has gone.
    */
-  async take(
-    family: string,
-    tenant: string,
-    claimant: Claimant,
-    isEmptyHanded = (): boolean => true,
-  ): Promise<Release | undefined> {
-    const { signal, sinceMs } = claimant
-    if (signal.aborted) return undefined
-    const lane = this.#lanes.get(family) ?? new Lane()
-    this.#lanes.set(family, lane)
-    const { waiting } = lane
+  async take(template: string, tenant: string, claimant: Claimant): Promise<Release | undefined> {
+    if (claimant.signal.aborted) return undefined
+    const queue = this.#queues.get(template) ?? { lane: new Lane(), waiting: [], growth: 0 }
+    this.#queues.set(template, queue)
+    const { lane, waiting } = queue
     let release: Release | undefined
     let wait: AbortController | undefined
-    const waiter: Waiter = {
-      claimant,
-      tenant,
-      admit: (slot) => {
-        release = (hasAnswered) => this.#release(lane, slot, hasAnswered)
-        wait?.abort(null)
-      },
+    const admit = (slot: Slot): void => {
+      release = (hasAnswered) => {
+        if (claimant.concurrency === 'auto') queue.growth = growthAfter(queue, slot, hasAnswered)
+        for (const each of this.#queues.values()) each.lane.noteEnd(slot)
+        lane.end(slot, hasAnswered, () => this.#admit())
+      }
+      wait?.abort(null)
     }
-    waiting.splice(waiting.findLastIndex((each) => each.claimant.sinceMs <= sinceMs) + 1, 0, waiter)
+    const waiter: Waiter = { ...claimant, tenant, admit }
+    waiting.splice(waiting.findLastIndex(({ sinceMs }) => sinceMs <= waiter.sinceMs) + 1, 0, waiter)
     this.#admit()
-    // Waiting for a family that hangs would only hold up the page's other channels.
-    if (!release && lane.idleMs < CALLBACK_MS) {
-      wait = new AbortController()
-      await waitFor(wait, claimant)
-      // A family has gained slots only while its service is healthy. Its queue moves, so staying is faster than asking again.
-      const isMoving = typeof claimant.concurrency !== 'number' && lane.pace.growth > 0
-      if (!wait.signal.aborted && isMoving && isEmptyHanded()) await waitFor(wait, claimant)
-    }
+    // Waiting for a template that hangs would only hold up the page's other channels.
+    if (!release && monotonicMs() - (lane.newest?.startMs ?? Infinity) < CALLBACK_MS)
+      await waitFor((wait = new AbortController()), claimant)
     if (!release) waiting.splice(waiting.indexOf(waiter), 1)
     return release
   }
 
   #admit(): void {
-    this.#tick?.cancel()
-    this.#tick = undefined
-    let census: Census | undefined
-    // Regular slots first, so that a family's extra ones give way to the others.
-    for (const kind of ['regular', 'extra'] as const)
-      for (const lane of this.#lanes.values())
-        while (lane.waiting.length > 0 && lane.admit((census ??= this.#census()), kind))
-          census = undefined
-    for (const [family, lane] of this.#lanes) {
-      if (lane.waiting.length > 0) this.#tick ??= after(TICK_MS, () => this.#admit())
-      else if (lane.running.length === 0) this.#lanes.delete(family)
+    for (const [template, queue] of this.#queues) {
+      while (this.#admitNext(queue));
+      if (queue.waiting.length === 0 && !queue.lane.newest) this.#queues.delete(template)
     }
   }
 
-  #census(): Census {
-    const census: Census = {
-      regular: 0,
-      total: 0,
-      unproven: 0,
-      timely: 0,
-      extra: 0,
-      owners: new Set(),
-      overdueOwners: new Set(),
-      overdueTenants: new Set(),
+  /** @returns False if no waiter may start. */
+  #admitNext(queue: Queue): boolean {
+    const { lane, waiting, growth } = queue
+    if (!waiting[0]) return false
+    const { concurrency } = waiting[0]
+    const { total, templateShare } =
+      typeof concurrency === 'number' ? { total: concurrency, templateShare: 0.5 } : DEFAULT_LIMITS
+    let [others, probes] = [0, 0]
+    for (const each of this.#queues.values()) {
+      if (each !== queue) others += Math.max(0, each.lane.count('regular') - each.growth)
+      probes += each.lane.count('probe')
     }
-    for (const lane of this.#lanes.values()) lane.addTo(census)
-    return census
+    const size = Math.max(1, (total - others) * templateShare) + growth
+    const regular = firstOf(queue, lane.shares(size))
+    const waiter = regular ?? firstOf(queue, lane.probes(probes < total))
+    if (!waiter) return false
+    waiting.splice(waiting.indexOf(waiter), 1)
+    waiter.admit(lane.start(waiter, regular ? 'regular' : 'probe'))
+    return true
   }
+}
 
-  #release(lane: Lane, slot: Slot, hasAnswered: boolean): void {
-    lane.end(slot, hasAnswered, [...this.#lanes.values()])
-    this.#admit()
+/** Prefers pages that lack a channel, and then those whose tenant and user hold the fewest slots. */
+function firstOf(
+  { lane, waiting }: Queue,
+  mayStart?: (owner: Owner) => boolean,
+): Waiter | undefined {
+  if (!mayStart) return undefined
+  let first: Waiter | undefined
+  let best = Infinity
+  for (const waiter of waiting) {
+    const rank = lane.rankOf(waiter) + (waiter.canWait ? 2 ** 32 : 0)
+    if (rank < best && !waiter.signal.aborted && mayStart(waiter)) [first, best] = [waiter, rank]
+    if (best === 0) break
   }
+  return first
+}
+
+/** One slot for each answer doubles the load in a round, so twice the latency must still be in time. */
+function growthAfter({ waiting, growth }: Queue, { startMs }: Slot, hasAnswered: boolean): number {
+  const nowMs = monotonicMs()
+  if (2 * (nowMs - startMs) > CALLBACK_MS) return Math.floor(growth / 2)
+  // An answer from a cache says nothing about the service.
+  if (hasAnswered && waiting[0] && nowMs - startMs < WAIT_PER_SLOT_MS) return growth
+  const waitedMs = Math.min(nowMs - (waiting[0]?.sinceMs ?? nowMs), CALLBACK_MS)
+  return hasAnswered && growth < waitedMs / WAIT_PER_SLOT_MS ? growth + 1 : Math.max(growth - 1, 0)
 }
 
 /** Shared, because serverless code makes a backend for each request. */
@@ -105,6 +137,13 @@ const ofProcess = new CallbackBudget()
 /** The budget of the process, or of one request where none may wait for another. */
 export function callbackBudget(): CallbackBudget {
   return isRequestScoped() ? new CallbackBudget() : ofProcess
+}
+
+/** Waits for {@link CALLBACK_MS}, unless the controller is aborted or the page has gone. */
+export async function waitFor(wait: AbortController, { waits }: Claimant): Promise<void> {
+  waits.add(wait)
+  await sleep(CALLBACK_MS, wait.signal)
+  waits.delete(wait)
 }
 
 /** Runs a callback in its slot. */

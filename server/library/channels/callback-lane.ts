@@ -1,304 +1,152 @@
+// The rule of the callback budget: a callback starts while its template, its tenant and its user each hold less than their share of the
+// free slots. Whatever hangs therefore leaves slots to the others, and nothing has to guess from latency what is wrong.
+
 import { monotonicMs } from '../../../shared/base/clock.ts'
-import { CALLBACK_MS, OVERDUE_MS, Pace } from './callback-pace.ts'
 
-/** The regular slots of a route without `concurrency`. With a pool of ten connections, the application's own query waits for a few of ours. */
-export const DEFAULT_CONCURRENCY = 32
+/** A callback is stuck when none that started before it has ended for this long. One that waits in a pool sees the queue move. */
+const STUCK_MS = 10_000
 
-/** Without `concurrency`, extra slots end at the default, which applications size their services for. A quarter is kept from suspects. */
-const SUSPECT_CONCURRENCY = 24
+/** A lane forgets its oldest stuck callback beyond this many, so that callbacks that never end take bounded memory. */
+const MAX_REMEMBERED = 1024
 
-/** With `auto`, no callback replaces a stuck one while this many run in the process. At first, a stalled database looks like a tenant that hangs. */
-const CEILING = 96
-
-/** Growth stops at the ceiling too, until a request has waited this long. */
-const PRESSING_MS = 3_000
-
-/** The ceiling for a user or tenant that has an overdue callback. The rest is kept for the others. */
-const SUSPECT_CEILING = 64
-
-/** The stuck callbacks of a family that are replaced at a time. */
-const MAX_REPLACED = 16
-
-/** A tenant with this many slow callbacks is in the way of the others, even if it answers in the end. */
-const CROWD = 8
-
-/** A callback that starts beside fewer than this many of its family shows the latency without load. */
-const LIGHT_LOAD = 8
-
-/** A family whose callbacks all hang may start another this often. They may never end, and only a new one can show the recovery. */
-const PROBE_MS = 10_000
-
-/** Older probes are forgotten, so that callbacks that never end take bounded memory. */
-const MAX_PROBES = 32
-
-/** An overdue callback of this age stops counting when a later one of its family answers in time: it is lost, and not queued. */
-const LOST_MS = 30_000
-
-/** Those in extra slots count until no regular one has been lost for this long. Otherwise a lasting hang would fill them again and again. */
-const RECOVERED_MS = 60_000
-
-/** The request for which callbacks run. */
-export interface Claimant {
+/** Who a callback runs for. */
+export interface Owner {
+  /** Callbacks with the same one are likely to hang together. */
+  readonly tenant: string
   /** Undefined before the session lookup. */
   readonly user: string | undefined
-  /** Tells users apart before the session lookup. It limits nothing, since visitors may share it. */
-  readonly credentials?: string | undefined
   /** `user` stands for all guests. */
   readonly isGuest?: boolean
-  /** Monotonic. Older requests go first, so that some finish when not all can. */
-  readonly sinceMs: number
-  /** Its channels stay live meanwhile, so pages that wait for theirs go first. */
-  readonly canWait?: boolean
-  /** The route's option. With a number, there are no extra slots. */
-  readonly concurrency: number | 'auto' | undefined
-  /** Aborted when the page has gone. */
-  readonly signal: AbortSignal
-  /** Aborted with `signal`. Node.js would warn of as many listeners. */
-  readonly waits: Set<AbortController>
 }
 
 /** A running callback. */
-export interface Slot {
-  readonly user: string | undefined
-  /** The user, or else the credentials. */
-  readonly owner: string | undefined
-  readonly tenant: string
+export interface Slot extends Owner {
   readonly startMs: number
-  /** An extra slot takes no regular one from other families. A probe counts as a regular one. */
-  readonly kind: 'regular' | 'probe' | 'extra'
-  readonly isUnloaded: boolean
-  /** Until then, it may have been in a queue: all callbacks of its family that started later were still running. */
-  queuedUntilMs: number
-  isOverdue: boolean
+  /** When it started, or an earlier one last ended. */
+  movedMs: number
+  /** A probe runs beyond the limit. A lost one is stuck although a later one has answered. Both count only for their tenant and user. */
+  kind: 'regular' | 'probe' | 'lost'
 }
 
-/** A callback that waits for a slot. */
-export interface Waiter {
-  readonly claimant: Claimant
-  readonly tenant: string
-  admit(slot: Slot): void
-}
-
-/** The running callbacks of all families. */
-export interface Census {
-  regular: number
-  /** All but probes. */
-  total: number
-  /** Those that count against the ceilings: all but probes and those in gained slots. */
-  unproven: number
-  /** Those that are not overdue. */
-  timely: number
-  /** Those in extra slots that are not overdue. */
-  extra: number
-  readonly owners: Set<string | undefined>
-  readonly overdueOwners: Set<string | undefined>
-  readonly overdueTenants: Set<string>
-}
-
-/**
- * The callbacks of one family. It gets at most half of the regular slots that the others leave, and one user at most a quarter of all.
- * An idle family always gets one. Extra slots are gained by its {@link Pace}, or replace callbacks that are stuck.
- */
+/** The running callbacks of one template. */
 export class Lane {
   /** Oldest first. */
-  running: Slot[] = []
-  /** Oldest request first. */
-  readonly waiting: Waiter[] = []
-  readonly pace = new Pace()
-  #started = 0
-  #lostAtMs = -Infinity
+  #slots: Slot[] = []
+  readonly #ofTenant = new Map<string | undefined, number>()
+  readonly #ofUser = new Map<string | undefined, number>()
+  /** The tenants that have kept a callback running since an answer. */
+  readonly #answering = new Set<string>()
+  /** The tenants whose last callback threw or timed out. */
+  readonly #failing = new Set<string>()
 
-  /** The age of the newest running callback. */
-  get idleMs(): number {
-    return monotonicMs() - (this.running.at(-1)?.startMs ?? -Infinity)
+  /** Undefined if none runs. */
+  get newest(): Slot | undefined {
+    return this.#slots.at(-1)
   }
 
-  /** The running callbacks that are not overdue. */
-  get timely(): number {
-    return countOf(this.running, ({ isOverdue }) => !isOverdue)
+  count(kind: Slot['kind']): number {
+    return this.#slots.reduce((count, slot) => count + Number(slot.kind === kind), 0)
   }
 
-  /** The running callbacks that are slow, though perhaps not for this family. */
-  get #slow(): Slot[] {
-    const slowMs = monotonicMs() - OVERDUE_MS
-    return this.running.filter(({ startMs }) => startMs < slowMs)
+  /** The lowest goes first. A failure counts as a slot, or callbacks that always time out would keep taking each other's. */
+  rankOf({ tenant, user }: Owner): number {
+    const held = (this.#ofTenant.get(tenant) ?? 0) + (this.#ofUser.get(user) ?? 0)
+    return held + Number(this.#failing.has(tenant))
   }
 
-  get #timelyExtra(): number {
-    return countOf(this.running, ({ kind, isOverdue }) => kind === 'extra' && !isOverdue)
-  }
-
-  /** Marks the overdue callbacks, and counts all. */
-  addTo(census: Census): void {
-    const dueMs = monotonicMs() - this.pace.overdueMs
-    for (const slot of this.running) {
-      if (!slot.isOverdue && slot.startMs < dueMs) this.pace.shrink()
-      slot.isOverdue = slot.startMs < dueMs
-      if (slot.kind !== 'extra') census.regular++
-      if (slot.kind !== 'probe') census.total++
-      if (slot.kind !== 'probe') census.unproven++
-      if (slot.owner !== undefined) census.owners.add(slot.owner)
-      if (!slot.isOverdue) continue
-      census.overdueTenants.add(slot.tenant)
-      if (slot.owner !== undefined) census.overdueOwners.add(slot.owner)
+  /** Returns the test for a regular slot. @param size The most that the template may hold now. */
+  shares(size: number): ((owner: Owner) => boolean) | undefined {
+    const free = size - this.count('regular')
+    if (free <= 0) return undefined
+    // A tenant that has not answered may hang, so it takes only its first slot from the last two thirds.
+    const unreserved = free - (2 * size) / 3
+    return (owner) => {
+      const [ofTenant, ofUser] = this.#heldBy(owner)
+      if (ofUser >= 0.4 * free) return false
+      if (this.#answering.has(owner.tenant)) return ofTenant < free
+      if (ofTenant === 0 || ofTenant + ofUser < unreserved) return true
+      return ofUser === 0 && unreserved > 0 && this.#hasOneUser(owner.tenant)
     }
-    const extra = this.#timelyExtra
-    census.timely += this.timely
-    census.extra += extra
-    census.unproven -= Math.min(extra, this.pace.growth)
   }
 
-  /** Starts the next waiter. @returns False if there is no slot for any. */
-  admit(census: Census, kind: 'regular' | 'extra'): boolean {
-    const isProbe = this.idleMs >= PROBE_MS && this.running.length > 0
-    const waiter = kind === 'regular' ? this.#nextRegular(census) : this.#nextExtra(census)
-    if (!waiter) return false
-    const probes = isProbe ? this.running.filter((each) => each.kind === 'probe') : []
-    if (probes.length >= MAX_PROBES)
-      this.running = this.running.filter((each) => each !== probes[0])
-    const slot: Slot = {
-      user: waiter.claimant.user,
-      owner: ownerOf(waiter),
-      tenant: waiter.tenant,
-      startMs: monotonicMs(),
-      kind: isProbe ? 'probe' : kind,
-      // Families may share a database, so another's growth is load too. The first samples are needed in any case.
-      isUnloaded: this.timely < LIGHT_LOAD && (this.#started++ < LIGHT_LOAD || census.extra === 0),
-      queuedUntilMs: census.timely < LIGHT_LOAD ? -Infinity : Infinity,
-      isOverdue: false,
-    }
-    this.waiting.splice(this.waiting.indexOf(waiter), 1)
-    this.running.push(slot)
-    waiter.admit(slot)
-    return true
+  /**
+   * Returns the test for a probe. Stuck callbacks may never end, and only a new one can show who is affected, or has recovered.
+   * One runs at a time, and another when that is stuck.
+   *
+   * @param hasSpare Until one answers, each tenant and user that has nothing running gets its own.
+   */
+  probes(hasSpare: boolean): ((owner: Owner) => boolean) | undefined {
+    const stuck = this.#slots.filter(isStuck)
+    if (stuck.length === 0) return undefined
+    if (!this.#slots.some((slot) => slot.kind === 'probe' && !isStuck(slot))) return () => true
+    if (!hasSpare || stuck.every(({ kind }) => kind === 'lost')) return undefined
+    return (owner) => this.#heldBy(owner).every((held) => held === 0)
   }
 
-  /** Frees the slot of a callback that has ended. @param lanes All of the process. */
-  end(slot: Slot, hasAnswered: boolean, lanes: readonly Lane[]): void {
-    const { pace, waiting } = this
+  start({ tenant, user, isGuest = false }: Owner, kind: 'regular' | 'probe'): Slot {
+    const [oldest] = this.#slots
+    if (this.#slots.length >= MAX_REMEMBERED && oldest && isStuck(oldest)) this.#forget([oldest])
+    const startMs = monotonicMs()
+    const slot: Slot = { tenant, user, isGuest, kind, startMs, movedMs: startMs }
+    this.#slots.push(slot)
+    this.#tally(slot, 1)
+    return slot
+  }
+
+  /** Notes the end of a callback of any template, since templates may share a pool. */
+  noteEnd({ startMs }: Slot): void {
     const nowMs = monotonicMs()
-    const ms = nowMs - slot.startMs
-    const extra = this.#timelyExtra
-    // A burst's slots must not outlast it, because the service may slow down later.
-    if (extra < pace.growth) pace.shrink()
-    const isPressing = nowMs - (waiting[0]?.claimant.sinceMs ?? nowMs) >= PRESSING_MS
-    // Families may share a pool. One that was overtaken well before its end has not waited in its queue.
-    const mayHaveQueued = slot.queuedUntilMs > nowMs - ms / 4
-    for (const older of this.running.slice(0, Math.max(0, this.running.indexOf(slot))))
-      older.queuedUntilMs = Math.min(older.queuedUntilMs, nowMs)
-    if (hasAnswered)
-      pace.answered(ms, slot.isUnloaded && !(mayHaveQueued && pace.isSlower(ms)), {
-        running: this.timely,
-        extra,
-        waiting: waiting.length,
-        room: isPressing ? Infinity : lanes.reduce((room, { timely }) => room - timely, CEILING),
-        isCalm: lanes.every((lane) => lane.#timelyExtra === 0),
-      })
-    else pace.failed(slot.tenant)
-    this.running = this.running.filter((each) => each !== slot)
-    if (hasAnswered && ms < CALLBACK_MS) this.#forgetLost()
+    for (const slot of this.#slots)
+      if (slot.startMs >= startMs && slot.kind !== 'lost') slot.movedMs = nowMs
   }
 
-  #forgetLost(): void {
-    const nowMs = monotonicMs()
-    const lostMs = Math.max(LOST_MS, this.pace.overdueMs)
-    const isLost = ({ startMs }: Slot): boolean => nowMs - startMs > lostMs
-    if (this.running.some((slot) => slot.kind !== 'extra' && isLost(slot))) this.#lostAtMs = nowMs
-    const hasRecovered = nowMs - this.#lostAtMs > RECOVERED_MS
-    this.running = this.running.filter(
-      (slot) => !isLost(slot) || (slot.kind === 'extra' && !hasRecovered),
-    )
+  /** Frees the slot of a callback that has ended. @param handOver Starts the next ones, while the tenant's answer still counts. */
+  end(slot: Slot, hasAnswered: boolean, handOver: () => void): void {
+    const at = this.#slots.indexOf(slot)
+    if (at === -1) return handOver()
+    const overtaken = hasAnswered ? this.#slots.slice(0, at).filter(isStuck) : []
+    for (const each of overtaken) each.kind = 'lost'
+    this.#forget([slot, ...overtaken.filter(({ tenant }) => tenant === slot.tenant)])
+    if (this.#failing.size >= MAX_REMEMBERED) this.#failing.clear()
+    this.#failing.delete(slot.tenant)
+    const outcomes = hasAnswered ? this.#answering : this.#failing
+    outcomes.add(slot.tenant)
+    handOver()
+    if (!this.#ofTenant.has(slot.tenant)) this.#answering.delete(slot.tenant)
   }
 
-  #nextRegular(census: Census): Waiter | undefined {
-    if (this.idleMs >= PROBE_MS) return this.#firstOf(this.waiting, census, () => true)
-    const given = this.waiting[0]?.claimant.concurrency
-    const concurrency = typeof given === 'number' ? given : DEFAULT_CONCURRENCY
-    // Timely callbacks in extra slots end soon, and leave their room to this one. A family that hangs does not wait for that.
-    const isFull = given === undefined && census.extra > 0 && census.total >= concurrency
-    if (isFull && this.idleMs < CALLBACK_MS) return undefined
-    const regular = this.running.filter(({ kind }) => kind !== 'extra')
-    if (regular.length >= concurrency - census.regular) return undefined
-    const ofUsers = tally(regular.map(({ user }) => user))
-    return this.#firstOf(
-      this.waiting,
-      census,
-      ({ claimant }) => (ofUsers.get(claimant.user) ?? 0) < concurrency / 4,
-    )
+  /** Guests are many visitors, so they have no common share. */
+  #heldBy({ tenant, user, isGuest }: Owner): [ofTenant: number, ofUser: number] {
+    return [this.#ofTenant.get(tenant) ?? 0, isGuest ? 0 : (this.#ofUser.get(user) ?? 0)]
   }
 
-  /** The waiter that gets a gained slot, or replaces a stuck callback: one that is overdue, or part of another tenant's crowd. */
-  #nextExtra(census: Census): Waiter | undefined {
-    const slow = this.#slow
-    const replaced = this.#timelyExtra - this.pace.growth
-    if (replaced >= Math.min(slow.length, MAX_REPLACED)) return undefined
-    const crowds = tenantsWith(CROWD, slow)
-    const overdue = countOf(slow, ({ isOverdue }) => isOverdue)
-    const stuck = countOf(slow, ({ isOverdue, tenant }) => isOverdue || crowds.has(tenant))
-    if (replaced >= stuck) return undefined
-    // Requests that came with the stuck ones are more likely to hang too.
-    const waiters = stuck > 0 ? this.waiting.toReversed() : this.waiting
-    return this.#firstOf(waiters, census, (waiter, held) => {
-      const { isGuest, concurrency } = waiter.claimant
-      const suspicion = suspicionOf(waiter, census)
-      if (typeof concurrency === 'number' || suspicion > 1) return false
-      const limit = suspicion === 0 ? DEFAULT_CONCURRENCY : SUSPECT_CONCURRENCY
-      if (concurrency === undefined && census.total >= limit) return false
-      if (!isGuest && held >= DEFAULT_CONCURRENCY / 4) return false
-      if (replaced < 0 && suspicion === 0) return true
-      const isFirst = suspicion === 0 && !census.owners.has(ownerOf(waiter))
-      return (
-        replaced < (crowds.has(waiter.tenant) ? overdue : stuck) &&
-        census.unproven < (isFirst ? CEILING : SUSPECT_CEILING)
-      )
-    })
+  /** One user's callbacks do not show that their tenant hangs. */
+  #hasOneUser(tenant: string): boolean {
+    const first = this.#slots.find((slot) => slot.tenant === tenant)
+    if (!first?.user || first.isGuest) return false
+    return this.#slots.every((slot) => slot.tenant !== tenant || slot.user === first.user)
   }
 
-  /** Prefers waiters that share nothing with stuck callbacks, then pages that lack a channel, and then the user who holds the fewest slots. */
-  #firstOf(
-    waiters: readonly Waiter[],
-    census: Census,
-    mayStart: (waiter: Waiter, held: number) => boolean,
-  ): Waiter | undefined {
-    const ofUsers = tally(this.running.map(({ user }) => user))
-    // A place in the queue costs the application nothing, so half a crowd is enough.
-    const crowds = tenantsWith(CROWD / 2, this.#slow)
-    const step = this.running.length + 1
-    let first: Waiter | undefined
-    let best = Infinity
-    for (const waiter of waiters) {
-      const { user, canWait, signal } = waiter.claimant
-      const held = ofUsers.get(user) ?? 0
-      const suspicion = suspicionOf(waiter, census) || Number(crowds.has(waiter.tenant))
-      const rank = (2 * suspicion + (canWait ? 1 : 0)) * step + held
-      if (rank < best && !signal.aborted && mayStart(waiter, held)) [first, best] = [waiter, rank]
-      if (best === 0) break
+  #forget(slots: readonly Slot[]): void {
+    this.#slots = this.#slots.filter((slot) => !slots.includes(slot))
+    for (const slot of slots) {
+      this.#tally(slot, -1)
+      this.#answering.delete(slot.tenant)
     }
-    return first
+  }
+
+  #tally({ tenant, user }: Owner, change: 1 | -1): void {
+    for (const [counts, key] of [
+      [this.#ofTenant, tenant],
+      [this.#ofUser, user],
+    ] as const) {
+      const count = (counts.get(key) ?? 0) + change
+      if (count > 0 && key !== undefined) counts.set(key, count)
+      else counts.delete(key)
+    }
   }
 }
 
-/** Counts one for an overdue callback of the waiter's user, and one for its tenant. Either alone may be innocent. */
-function suspicionOf(waiter: Waiter, { overdueOwners, overdueTenants }: Census): number {
-  return Number(overdueOwners.has(ownerOf(waiter))) + Number(overdueTenants.has(waiter.tenant))
-}
-
-function ownerOf({ claimant }: Waiter): string | undefined {
-  return claimant.user ?? claimant.credentials
-}
-
-/** The tenants that have at least so many of these callbacks. */
-function tenantsWith(least: number, slots: readonly Slot[]): Set<string | undefined> {
-  const counts = [...tally(slots.map(({ tenant }) => tenant))]
-  return new Set(counts.flatMap(([tenant, count]) => (count >= least ? tenant : [])))
-}
-
-function countOf(slots: readonly Slot[], test: (slot: Slot) => boolean): number {
-  return slots.filter(test).length
-}
-
-function tally(keys: readonly (string | undefined)[]): Map<string | undefined, number> {
-  const counts = new Map<string | undefined, number>()
-  for (const key of keys) if (key !== undefined) counts.set(key, (counts.get(key) ?? 0) + 1)
-  return counts
+function isStuck({ movedMs }: Slot): boolean {
+  return monotonicMs() - movedMs >= STUCK_MS
 }

@@ -1,8 +1,13 @@
 import { RIGHTS } from '../../../shared/token/status.ts'
 import { monotonicMs } from '../../../shared/base/clock.ts'
-import { runIn, waitFor, type CallbackBudget, type Release } from './callback-budget.ts'
-import type { Claimant } from './callback-lane.ts'
-import { CALLBACK_MS } from './callback-pace.ts'
+import {
+  CALLBACK_MS,
+  runIn,
+  waitFor,
+  type CallbackBudget,
+  type Claimant,
+  type Release,
+} from './callback-budget.ts'
 import { tenantOf, type Family, type Match } from './family.ts'
 
 /** No callback starts later, so that the answer precedes the client's timeout of 30 s. */
@@ -51,9 +56,7 @@ export async function decide(
     }
     for (const [name, match] of names) {
       const isInTime = monotonicMs() - claimant.sinceMs < REQUEST_MS
-      const release =
-        isInTime &&
-        (await budget.take(template, tenantOf(name, match), claimant, () => running.length === 0))
+      const release = isInTime && (await budget.take(template, tenantOf(name, match), claimant))
       if (!release) return void (decision.isShed = true)
       running.push(
         check(match, question, release).then((rights) => decision.rights.set(name, rights), failed),
@@ -95,10 +98,9 @@ function check(
         )
       return result === true ? RIGHTS[action] : 0
     }
-    runIn(release, async () => {
-      const rights = await allows('subscribe')
-      // A late answer grants nothing, but shows the budget a queue that moves.
-      return signal.aborted ? 0 : rights + (await allows('publish'))
-    }).then(resolve, reject)
+    runIn(release, async () => (await allows('subscribe')) + (await allows('publish'))).then(
+      resolve,
+      reject,
+    )
   })
 }

@@ -160,7 +160,7 @@ export interface ChannelRouteOptions<Incoming> {
   user(request: Incoming): Awaitable<string | number | bigint | null | undefined>
   /** Adds to what the callbacks grant, such as `info` for presence. It does not run for guests. */
   grants?(user: string, request: Incoming): Awaitable<Grants>
-  /** A fixed limit for the callbacks that run at once in this process, `user` and `grants` included. One template gets half. By default about 32, which one template may fill. `auto` adds more while that helps. */
+  /** A fixed limit for the callbacks that run at once in this process, `user` and `grants` included. One template gets half. By default 32, of which one template gets 28. `auto` adds more while requests wait. */
   readonly concurrency?: number | 'auto' | undefined
 }
 

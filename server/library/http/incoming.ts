@@ -69,13 +69,6 @@ export function headerOf(incoming: unknown, name: string): string | undefined {
   return typeof value === 'string' ? value : undefined
 }
 
-/** The headers that usually identify a session, if the request has any. */
-export function credentialsOf(incoming: unknown): string | undefined {
-  // The token route also takes an object with only a body.
-  if (!(Object(requestOf(incoming)) as Partial<ServerRequest>).headers) return undefined
-  return ['cookie', 'authorization'].map((name) => headerOf(incoming, name)).join('') || undefined
-}
-
 /** The path of a request, without its query. */
 export function pathOf(incoming: unknown): string {
   const node = nodeRequestOf(incoming)

@@ -2,8 +2,7 @@ import { badArgument } from '../../../shared/operations/error.ts'
 import { MAX_PATTERNS } from '../../../shared/token/claims.ts'
 import { digestOf } from '../signing/signer.ts'
 import { SETTLE_CLAIM, statusOf } from '../../../shared/token/status.ts'
-import { callbackBudget, runIn } from '../channels/callback-budget.ts'
-import type { Claimant } from '../channels/callback-lane.ts'
+import { callbackBudget, runIn, type Claimant } from '../channels/callback-budget.ts'
 import type { Warn } from '../channels/decide.ts'
 import { matchChannel, tenantOf, type Family } from '../channels/family.ts'
 import type { ChannelRouteOptions } from '../channels/types.ts'
@@ -15,7 +14,7 @@ import { mayExtend } from './extension.ts'
 import { grantsFor, isTooLarge, largestToken, type Draft } from './fit.ts'
 import { GUEST_PREFIX, guestOf } from './guests.ts'
 import type { Reply } from '../http/handler.ts'
-import { ageMsOf, credentialsOf, pathOf, whileConnected } from '../http/incoming.ts'
+import { ageMsOf, pathOf, whileConnected } from '../http/incoming.ts'
 import { bodyReader } from './request-body.ts'
 
 /** The client has given up on an older request. */
@@ -95,7 +94,6 @@ async function answerByCallbacks(
   const budget = callbackBudget()
   const unknown: Claimant = {
     user: undefined,
-    credentials: credentialsOf(request),
     sinceMs: monotonicMs(),
     concurrency: options.concurrency,
     signal,
@@ -118,7 +116,7 @@ async function answerByCallbacks(
   const user = guest?.id ?? checkedUser(id)
   if (hasGuests && !guest && user.startsWith(GUEST_PREFIX))
     throw badArgument('user', `must not begin with ${GUEST_PREFIX}, which is reserved for guests`)
-  // A visitor can have any number of ids, so all guests share one user's slots.
+  // A visitor can have any number of ids, so all guests queue as one user.
   const claimant = { ...unknown, user: guest ? GUEST_PREFIX : user, isGuest: Boolean(guest) }
 
   let own: Grants = {}

@@ -35,7 +35,7 @@ async function subscribe(user, { id }) {
 /** A permission service that never queues. It hangs for one organization. */
 let serviceMs = 0
 const service = (_user, { org }) =>
-  org === 'hung' ? new Promise(() => {}) : sleep(serviceMs, true)
+  org.startsWith('hung') ? new Promise(() => {}) : sleep(serviceMs, true)
 
 async function ownQuery() {
   const query = { startMs: performance.now() }

@@ -10,6 +10,7 @@
  *                   `tenant`: one organization's callback hangs, and pages of another open. `service`: pages with 5 channels open at
  *                   once. These two ask a permission service that never queues, in place of the database.
  *   --pages N       1000 for `slow`, 40 for `recheck`, 40 that hang for `tenant`, 200 for `service`.
+ *   --tenants N     The organizations that hang, each with that many pages: 1.
  *   --delay S       Seconds per slow query: 2 for `slow`, 0.5 for `recheck`, 0.005 for `tenant`, 0.2 for `service`. A running
  *                   query sleeps on past the recovery.
  *   --slow S        The length of the slow phase: 120.
@@ -29,6 +30,7 @@ const { values: options } = parseArgs({
   options: {
     only: { type: 'string' },
     pages: { type: 'string' },
+    tenants: { type: 'string', default: '1' },
     delay: { type: 'string' },
     slow: { type: 'string', default: '120' },
     navigate: { type: 'string', default: '5' },
@@ -62,6 +64,7 @@ for (const { name, run, isCold, ...defaults } of scenarios) {
   const pages = numberOf('pages', defaults.pages)
   const timing = {
     pages,
+    tenants: numberOf('tenants'),
     delaySeconds: numberOf('delay', defaults.delaySeconds),
     slowSeconds: numberOf('slow'),
     navigateSeconds: numberOf('navigate'),

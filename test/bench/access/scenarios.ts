@@ -143,13 +143,14 @@ async function openAll(
   return { seconds, ...(await ask<Counts>('counts')) }
 }
 
-/** The callback of one organization hangs. Ten pages of another open before its first timeout, and ten more after it. */
+/** The callbacks of some organizations hang. Ten pages of another open before their first timeout, and ten more after it. */
 export async function hungTenant(
   bed: Bed,
-  options: Seconds<'delay' | 'patience'> & { readonly pages: number },
+  options: Seconds<'delay' | 'patience'> & { readonly pages: number; readonly tenants: number },
 ): Promise<Report> {
   await bed.ask('serviceDelay', options.delaySeconds)
-  for (const at of numbers(options.pages)) bed.open(`hung${at}`, ['org:hung'])
+  for (const org of numbers(options.tenants).map((at) => `hung${at}`))
+    for (const at of numbers(options.pages)) bed.open(`${org}-${at}`, [`org:${org}`])
   const report: Report = {}
   for (const [label, waitMs] of Object.entries({ early: 1000, later: 6000 })) {
     await sleep(waitMs)

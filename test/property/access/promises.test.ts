@@ -17,11 +17,8 @@ const SHARED = ['doc:1', 'doc:2', 'order:1', 'order:2']
 /** Those of a user whom no recheck concerns. */
 const OWN = ['doc:7', 'doc:8', 'order:7', 'order:8']
 
-/** The default, and one probe every 10 s for each family that hangs. */
-const MOST_RUNNING = 32 + 2 * 5
-
-/** The ceiling, beside a tenant that hangs. */
-const MOST_WITH_TENANT = 96
+/** The default, and as many probes. */
+const MOST_RUNNING = 2 * 32
 
 const BUSY_EVERY = 3
 
@@ -198,7 +195,7 @@ async function play(seed, plant) {
     const { mostRunning } = world
     until.fault = Date.now() + ms + 1000
     void sleep(ms + 1000).then(() => {
-      if (world.mostRunning > MOST_WITH_TENANT) violations.add(`overload: ${world.mostRunning}`)
+      if (world.mostRunning > MOST_RUNNING) violations.add(`overload: ${world.mostRunning}`)
       world.mostRunning = mostRunning
     })
     world.lookup = (name) => (name === 'order:hung' ? end : healthy())
@@ -326,11 +323,10 @@ test.each([
     replacing(CallbackBudget, 'take', async () => () => {}),
   ],
   [
-    'the budget has no extra slots',
+    'the budget has no shares',
     'held up',
-    replacing(Lane, 'addTo', function (census) {
-      census.regular += this.running.length
-      census.unproven = Infinity
+    replacing(Lane, 'shares', function (size) {
+      return () => this.count('regular') < size
     }),
   ],
   [

@@ -192,7 +192,8 @@ test('40 rechecked pages return through a slow pool, which also serves the appli
   expect(new Set(histories)).toEqual(new Set(['live,pending,live']))
   // Each name once, and once more when the recheck has settled.
   expect(world.calls.length).toBeLessThanOrEqual(2 * 360)
-  expect(longestMs).toBeLessThanOrEqual(1000)
+  // The pool runs the budget's 32 callbacks ten at a time.
+  expect(longestMs).toBeLessThanOrEqual(Math.ceil(32 / 10) * 500)
 })
 
 test.each([false, true])('Retry-After is honored (online: %s)', async (isOnline) => {
