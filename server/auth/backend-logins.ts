@@ -1,3 +1,4 @@
+import { LRUCache } from 'lru-cache'
 import { hashPassword } from '../acl/password.ts'
 import { networkOf } from '../base/addresses.ts'
 import type { Clock } from '../base/clock.ts'
@@ -28,8 +29,8 @@ export interface LoginAttempt {
 export class BackendLogins {
   readonly #host: { readonly clock: Clock; readonly publicLimits: PublicLimits }
   readonly #failures = new AddressRates()
-  /** The last login of each network, and of each digest of a network and credentials. Oldest first. */
-  readonly #known = new Map<string, number>()
+  /** The last login of each network, and of each digest of a network and credentials. */
+  readonly #known = new LRUCache<string, number>({ max: MAX_KNOWN })
 
   constructor(host: { readonly clock: Clock; readonly publicLimits: PublicLimits }) {
     this.#host = host
@@ -62,19 +63,13 @@ export class BackendLogins {
       if (!isLoggedIn) return void this.#known.delete(login)
       const nowMs = clock.monotonicMs()
       if (isCounted) this.#failures.refund(ip, perSecond, nowMs)
-      this.#remember(network, nowMs)
-      if (password.length >= UNGUESSABLE_LENGTH) this.#remember(login, nowMs)
+      this.#known.set(network, nowMs)
+      if (password.length >= UNGUESSABLE_LENGTH) this.#known.set(login, nowMs)
     }
     return { end }
   }
 
   #isKnown(key: string): boolean {
-    return this.#host.clock.monotonicMs() - (this.#known.get(key) ?? -Infinity) < KNOWN_MS
-  }
-
-  #remember(key: string, nowMs: number): void {
-    this.#known.delete(key)
-    this.#known.set(key, nowMs)
-    if (this.#known.size > MAX_KNOWN) this.#known.delete(this.#known.keys().next().value as string)
+    return this.#host.clock.monotonicMs() - (this.#known.peek(key) ?? -Infinity) < KNOWN_MS
   }
 }

@@ -1,3 +1,4 @@
+import { LRUCache } from 'lru-cache'
 import type { Clock } from '../base/clock.ts'
 import type { CompiledGrant } from '../token/grant/grants.ts'
 import { namesOf } from '../token/revoke/revocation.ts'
@@ -28,19 +29,19 @@ export function factsOf(grant: CompiledGrant): TokenFacts {
 /** The token users that recently disconnected or were rejected. Names are byte strings, and come only from signed tokens. */
 export class RecentUsers {
   readonly #clock: Clock
-  readonly #users = new Map<string, RecentUser>()
+  readonly #users = new LRUCache<string, RecentUser>({ max: MAX_RECENT_USERS })
 
   constructor(clock: Clock) {
     this.#clock = clock
   }
 
   get(name: string): RecentUser | undefined {
-    return this.#users.get(name)
+    return this.#users.peek(name)
   }
 
   /** Most recently seen first. */
   names(): string[] {
-    return [...this.#users.keys()].reverse()
+    return [...this.#users.keys()]
   }
 
   noteLogin({ userName }: CompiledGrant): void {
@@ -57,10 +58,6 @@ export class RecentUsers {
   }
 
   #put(name: string, token: RecentUser['token'], rejection: RecentUser['rejection']): void {
-    this.#users.delete(name)
     this.#users.set(name, { seenAtMs: this.#clock.wallMs(), token, rejection })
-    if (this.#users.size <= MAX_RECENT_USERS) return
-    const [oldest = ''] = this.#users.keys()
-    this.#users.delete(oldest)
   }
 }

@@ -1,3 +1,4 @@
+import { closest, distance } from 'fastest-levenshtein'
 import type { DirectiveType, Spec } from './spec.ts'
 import { ACL } from './tables/access.ts'
 import { CLUSTER } from './tables/cluster.ts'
@@ -147,38 +148,6 @@ export function isForeignName(name: string): boolean {
 /** The known name that differs least from `name`, where it may be a slip: by at most two letters. */
 export function nearestName(name: string): string | undefined {
   const lower = name.toLowerCase()
-  let best: string | undefined
-  let least = Math.min(3, Math.ceil(lower.length / 2))
-  for (const known of BY_NAME.keys()) {
-    const distance = editDistance(lower, known, least)
-    if (distance < least) {
-      least = distance
-      best = known
-    }
-  }
-  return best
-}
-
-/** Insertions, deletions, changes and swaps of neighbours between two words; `limit` where there are that many. */
-function editDistance(left: string, right: string, limit: number): number {
-  if (Math.abs(left.length - right.length) >= limit) return limit
-  let older: number[] = []
-  let previous = Array.from({ length: right.length + 1 }, (_, at) => at)
-  for (let row = 1; row <= left.length; row++) {
-    const current = [row]
-    for (let column = 1; column <= right.length; column++) {
-      const same = left[row - 1] === right[column - 1]
-      const swapped =
-        row > 1 && left[row - 1] === right[column - 2] && left[row - 2] === right[column - 1]
-      current[column] = Math.min(
-        (previous[column] as number) + 1,
-        (current[column - 1] as number) + 1,
-        (previous[column - 1] as number) + (same ? 0 : 1),
-        swapped ? (older[column - 2] ?? Infinity) + 1 : Infinity,
-      )
-    }
-    older = previous
-    previous = current
-  }
-  return Math.min(previous[right.length] as number, limit)
+  const best = closest(lower.slice(0, 100), [...BY_NAME.keys()])
+  return distance(lower, best) <= Math.min(2, lower.length / 2) ? best : undefined
 }

@@ -1,3 +1,4 @@
+import { LRUCache } from 'lru-cache'
 import type { Clock, Timer } from '../base/clock.ts'
 import { sum } from '../base/eventually.ts'
 import type { Logger } from '../base/log.ts'
@@ -64,7 +65,7 @@ export class LogFollower {
   readonly #host: FollowerHost
   #position: Position | undefined
   /** Their places in the log by uuid. */
-  readonly #recent = new Map<string, string>()
+  readonly #recent = new LRUCache<string, string>({ max: MOST_RECENT })
   #isListening = false
   #isCurrent = false
   #isCatching = false
@@ -136,7 +137,7 @@ export class LogFollower {
   /** Takes an entry from the channel. */
   message(logged: LoggedEntry): void {
     if (!this.#isCurrent) return
-    const known = this.#recent.get(logged.entry.uuid)
+    const known = this.#recent.peek(logged.entry.uuid)
     if (known !== undefined) {
       // One that was read from the log comes on the channel as well.
       if (known !== logged.id) this.#count('replayed')
@@ -381,10 +382,6 @@ export class LogFollower {
     const position = { id, uuid: entry.uuid, epoch: this.position.epoch }
     this.#position = position
     this.#recent.set(entry.uuid, id)
-    if (this.#recent.size > MOST_RECENT) {
-      const [oldest] = this.#recent.keys()
-      if (oldest !== undefined) this.#recent.delete(oldest)
-    }
     // An entry that restores lost state may have outdated registers, and in the journal the last line of a key wins.
     const current = entry.registers.filter(
       (register) => !isNewer(ledger.stampOf(register.key) ?? register, register),

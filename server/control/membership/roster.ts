@@ -1,3 +1,4 @@
+import { LRUCache } from 'lru-cache'
 import type { Clock } from '../../base/clock.ts'
 import type { KnownNode } from './node.ts'
 import type { SeenNode } from '../store.ts'
@@ -14,7 +15,7 @@ export class Roster {
   readonly #ownId: string
   #nodes = new Map<string, KnownNode>()
   /** A reply in flight, or a promoted replica, may still list them. */
-  readonly #stopped = new Set<string>()
+  readonly #stopped = new LRUCache<string, true>({ max: MOST_STOPPED })
 
   constructor(clock: Clock, ownId: string) {
     this.#clock = clock
@@ -63,8 +64,6 @@ export class Roster {
   /** Drops a gateway that has left a tombstone. */
   remove(id: string): void {
     this.#nodes.delete(id)
-    this.#stopped.add(id)
-    const [oldest = id] = this.#stopped
-    if (this.#stopped.size > MOST_STOPPED) this.#stopped.delete(oldest)
+    this.#stopped.set(id, true)
   }
 }

@@ -1,8 +1,9 @@
+import { LRUCache } from 'lru-cache'
 import { isJsonObject, parseJsonObject } from '../../../shared/token/text.ts'
 import { asciiJson } from '../../base/ascii-json.ts'
 import { REVOCATION_KINDS, type Revocation } from './revocation.ts'
 
-/** Texts whose records are remembered; beyond it all of them are forgotten. */
+/** Texts whose records are remembered. */
 const MOST_REMEMBERED = 2_048
 
 /**
@@ -10,7 +11,7 @@ const MOST_REMEMBERED = 2_048
  * writes it down reads it once, and compares records rather than texts.
  */
 export class RecordTexts {
-  readonly #records = new Map<string, Revocation>()
+  readonly #records = new LRUCache<string, Revocation>({ max: MOST_REMEMBERED })
 
   /**
    * Reads the value of a register.
@@ -23,7 +24,6 @@ export class RecordTexts {
     if (known !== undefined) return known
     const record = readRecord(text)
     if (record === undefined) return undefined
-    if (this.#records.size >= MOST_REMEMBERED) this.#records.clear()
     this.#records.set(text, record)
     return record
   }

@@ -1,3 +1,4 @@
+import { LRUCache } from 'lru-cache'
 import { MAX_TOKEN_BYTES, TokenFault, TokenLimitFault } from '../../../shared/token/fault.ts'
 import { isJsonObject } from '../../../shared/token/text.ts'
 import type { JsonObject } from '../../../shared/token/text.ts'
@@ -10,7 +11,7 @@ const MOST_HEADERS = 64
 const LONGEST_HEADER = 512
 
 /** Headers by their base64url text: all tokens that an issuer signs with one key have the same. */
-const headers = new Map<string, JsonObject>()
+const headers = new LRUCache<string, JsonObject>({ max: MOST_HEADERS })
 
 /** The decoded parts of a token, none of them verified. */
 interface DecodedToken {
@@ -59,7 +60,6 @@ function decodeHeader(part: string): JsonObject {
   if (known !== undefined) return known
   const header = decodeObject(part, 'header')
   if (part.length <= LONGEST_HEADER) {
-    if (headers.size >= MOST_HEADERS) headers.clear()
     // A copy: a slice would keep the whole token.
     headers.set(Buffer.from(part, 'latin1').toString('latin1'), header)
   }

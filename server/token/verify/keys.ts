@@ -6,6 +6,7 @@ import { isJsonObject } from '../../../shared/token/text.ts'
 import type { JsonObject } from '../../../shared/token/text.ts'
 import { toByteString } from '../../base/byte-string.ts'
 import { findTextMistake } from '../../base/text-mistakes.ts'
+import { LRUCache } from 'lru-cache'
 import { ProvenTokens } from './proven.ts'
 
 const RSA = KEY_PAIR_ALGORITHMS.slice(0, 6)
@@ -99,7 +100,7 @@ const THUMBPRINT_COST = { N: 16_384, r: 8, p: 1 }
 /** Secrets whose thumbprint is remembered. A server has two for each issuer, and reads them again at each SIGHUP. */
 const MOST_THUMBPRINTS = 64
 
-const thumbprints = new Map<string, string>()
+const thumbprints = new LRUCache<string, string>({ max: MOST_THUMBPRINTS })
 
 /**
  * Thumbprint of a secret: scrypt with fixed parameters, so that it is the same on every server.
@@ -112,7 +113,6 @@ function secretThumbprint(secret: Uint8Array): string {
   let thumbprint = thumbprints.get(name)
   if (thumbprint === undefined) {
     thumbprint = scryptSync(secret, THUMBPRINT_SALT, 32, THUMBPRINT_COST).toString('base64url')
-    if (thumbprints.size >= MOST_THUMBPRINTS) thumbprints.clear()
     thumbprints.set(name, thumbprint)
   }
   return thumbprint
