@@ -38,8 +38,8 @@ for (const outDir of ['./dist/cjs', './dist/cjs/web']) {
     configFile: false,
     publicDir: false,
     logLevel: 'warn',
-    // jose has no CommonJS build.
-    ssr: { external: true, noExternal: ['jose'] },
+    // These have no CommonJS build.
+    ssr: { external: true, noExternal: ['@exodus/bytes', 'jose'] },
     build: {
       ssr: true,
       target: 'esnext',
@@ -69,6 +69,7 @@ for (const outDir of ['./dist/cjs', './dist/cjs/web']) {
     },
   })
 }
+copyFileSync('node_modules/@exodus/bytes/LICENSE', 'dist/cjs/exodus-bytes.LICENSE')
 copyFileSync('node_modules/jose/LICENSE.md', 'dist/cjs/jose.LICENSE')
 
 // A second set of declarations would declare each class and each augmentation twice.

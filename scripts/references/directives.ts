@@ -37,6 +37,7 @@ const SYNTAX = `
 - **Durations** take \`us\`, \`ms\`, \`s\`, \`m\`, \`h\`, \`d\` or \`w\`, as in \`500ms\` or \`1h30m\`, also within a line such as \`history room:* age 1h\`.
   A plain number has the directive's own unit, and so has the reply of \`CONFIG GET\`. Nothing is rounded.
 - **Lists** are separated by spaces, not commas. \`""\` is an empty value. A second line of a list replaces the first.
+  A variable also takes [commas or a JSON array](../operate/operations.md#file-formats).
 - **Several words** can be separate arguments or one: \`--history 'room:*' count 5\` and \`--history 'room:* count 5'\` are the same rule.
 - **Comments** must be on their own line: \`jwt-audience chat # production\` is rejected. In a file or environment variable,
   quote list values that start with \`#\` (\`jwt-audience chat "#ops"\`). Password hashes in \`user\` lines need no quotes. On
@@ -45,6 +46,7 @@ const SYNTAX = `
   command line and \`CONFIG SET\` accept only the \`-file\` variant.
 - **Passwords, passphrases and the query of a hook or JWKS URL** are redacted too. If you pass the redacted value to
   \`CONFIG SET\`, the current one stays. Anywhere else, \`(redacted)\` is an error.
+- **A line** has at most 1 MiB, or 16 MiB if it defines a \`user\`.
 - **Encodings**, line ends and stray quotes are covered in [File formats](../operate/operations.md#file-formats).
 `
 

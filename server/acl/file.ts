@@ -5,6 +5,8 @@ import type { Clock, Timer } from '../base/clock.ts'
 import { replaceFileLater, SharedWrites } from '../storage/files.ts'
 import type { Logger } from '../base/log.ts'
 import type { Scheduler } from '../base/scheduler.ts'
+import { RespcastError } from '../base/errors.ts'
+import { readRegularText } from '../config/files.ts'
 import { decodeTextFile } from '../base/text-encoding.ts'
 import type { WorkerLink } from '../base/worker-link.ts'
 import type { UserTable } from './users.ts'
@@ -187,7 +189,7 @@ export class AclFile {
     const old = await readIfExists(path)
     const found = old && digestOf(old)
     const comments =
-      old && found !== this.#written ? readComments(decodeTextFile(old)) : this.#comments
+      old && found !== this.#written ? readComments(readRegularText(path)) : this.#comments
     const content = withComments(lines, comments)
     const digest = digestOf(content)
     const oldDigest = found ?? digest
@@ -288,14 +290,17 @@ export class AclFile {
     const path = this.#path
     if (path === '') return { error: NOT_CONFIGURED }
     let bytes: Buffer
+    let text: string
     try {
       bytes = readFileSync(path)
+      text = decodeTextFile(bytes, path)
     } catch (error) {
+      if (error instanceof RespcastError) return { error: `${error.message} ${NOTHING_CHANGED}` }
       const { code } = error as NodeJS.ErrnoException
       const reason = code === 'ENOENT' ? 'No such file or directory' : (code ?? 'unreadable')
       return { error: `Error loading ACLs, opening file '${path}': ${reason}` }
     }
-    const parsed = parseAclFile(this.#catalog, decodeTextFile(bytes), path, this.#users.ruleOptions)
+    const parsed = parseAclFile(this.#catalog, text, path, this.#users.ruleOptions)
     if ('error' in parsed) return parsed
     const configured = configuredUsers(parsed.users, this.#users.builtInDefault, this.#settings)
     if ('error' in configured) return configured
@@ -337,9 +342,7 @@ export function parseAclFile(
     const lineNumber = index + 1
     const place = `${fileName}:${lineNumber}`
     const [keyword, name, ...rules] = splitAclLine(line)
-    if (line.includes('\0') && keyword !== 'user') {
-      errors += `${place}: the file mixes encodings; save it as UTF-8. `
-    } else if (keyword?.includes('\xc2\xa0')) {
+    if (keyword?.includes('\xc2\xa0')) {
       errors += `${place}: replace the non-breaking spaces with ordinary ones. `
     } else if (keyword !== 'user' || name === undefined) {
       errors += `${place} should start with user keyword followed by the username. `

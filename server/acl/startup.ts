@@ -65,7 +65,10 @@ export function definedUsers(
 ): Exclude<ReturnType<typeof usersOfConfig>, { error: string }> {
   const lines = words.map(([name = '', ...rules]) => ({ name, rules }))
   const defined = usersOfConfig(table.catalog, lines, users.ruleOptions)
-  if ('error' in defined)
-    throw new RespcastError('ERR_CONFIG', `user: ${defined.error}`, { directives: ['user'] })
-  return defined
+  if (!('error' in defined)) return defined
+  const isPasted = lines.some(({ name }) => name === 'user' || name.startsWith('#'))
+  const hint = isPasted
+    ? '. Write one name and its rules in each line, without the word user or a comment'
+    : ''
+  throw new RespcastError('ERR_CONFIG', `user: ${defined.error}${hint}`, { directives: ['user'] })
 }

@@ -8,11 +8,13 @@ const BLOCK =
 const HEADER = /Proc-Type: 4,ENCRYPTED|DEK-Info: [\w-]+,(?:[\dA-Fa-f]{16}){1,2}/g
 
 /**
- * Restores the strict form of PEM (RFC 7468) that OpenSSL needs. Accepts any encoding and line end, and blocks that are indented,
+ * Restores the strict form of PEM (RFC 7468) that OpenSSL needs. Accepts any text file, and blocks that are indented,
  * quoted, on one line, or escaped with `\n` as in JSON and environment files. Anything else is left for OpenSSL to reject.
+ *
+ * @throws RespcastError As {@link decodeTextFile}.
  */
-export function normalizePem(bytes: Buffer): Buffer {
-  const text = decodeTextFile(bytes)
+export function normalizePem(bytes: Buffer, name: string): Buffer {
+  const text = decodeTextFile(bytes, name)
     .replaceAll(/(?:\\+r)?\\+n/g, '\n')
     .replaceAll('\\/', '/')
   const strict = text.replaceAll(BLOCK, (block, label: string, body: string, at: number) => {

@@ -1,10 +1,10 @@
 import { hasInvisible } from '../../shared/base/words.ts'
-import { detectEncoding, toUtf8 } from './text-encoding.ts'
 
 /** Control characters and invalid UTF-8: the bytes are a binary secret, in which anything may occur. */
 const BINARY = /[\0-\x08\x0e-\x1f\x7f\ufffd]/
 
 const MISTAKES: readonly (readonly [RegExp, string])[] = [
+  [/^\ufeff/, 'starts with a UTF-8 byte order mark (BOM)'],
   [/^\s*["'‘“„].*["'’”“]\s*$/s, 'is enclosed in quotes'],
   [/[\r\n]$/, 'ends with a line break or blank line'],
   [/\s$/, 'ends with white space'],
@@ -20,13 +20,11 @@ const MISTAKES: readonly (readonly [RegExp, string])[] = [
  * @returns A clause such as `is enclosed in quotes`, which never repeats the value; undefined for clean text and for binary data.
  */
 export function findTextMistake(bytes: Buffer): string | undefined {
-  const { encoding, bomBytes } = detectEncoding(bytes)
-  const text = toUtf8(bytes).toString('utf8')
-  // Random bytes that start like UTF-16 decode to valid text too, but not to mostly ASCII.
-  const isWide = encoding !== 'UTF-8' && text.replaceAll(/[^ -~]/g, '').length * 2 > text.length
-  if (isWide) return `is encoded as ${encoding}`
-  if (encoding !== 'UTF-8' || BINARY.test(text)) return undefined
-  if (bomBytes > 0) return 'starts with a UTF-8 byte order mark (BOM)'
+  const raw = bytes.toString('latin1')
+  if (/^(\xff\xfe)?([\t-~]\0){2}/.test(raw)) return 'is encoded as UTF-16LE'
+  if (/^(\xfe\xff)?(\0[\t-~]){2}/.test(raw)) return 'is encoded as UTF-16BE'
+  const text = bytes.toString('utf8')
+  if (BINARY.test(text)) return undefined
   const mistake = MISTAKES.find(([pattern]) => pattern.test(text))?.[1]
   if (mistake !== undefined) return mistake
   return hasInvisible(text.replaceAll(/\s/g, '')) ? 'contains an invisible character' : undefined

@@ -67,7 +67,7 @@ async function isReady(
 /** @throws The system's error, or one without a code after the time. */
 function ask(url: string, config: Config): Promise<{ status: number; text: string }> {
   const file = (name: 'tls-client-cert-file' | 'tls-client-key-file'): Buffer | undefined =>
-    config.text(name) === '' ? undefined : normalizePem(readFileSync(config.path(name)))
+    config.text(name) === '' ? undefined : normalizePem(readFileSync(config.path(name)), name)
   const options = {
     signal: AbortSignal.timeout(TIMEOUT_MS),
     // The server is asked at an address that its certificate need not name. Nothing secret is sent, nothing believed but a status.

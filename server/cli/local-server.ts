@@ -23,7 +23,9 @@ export function localTls(settings: Settings): UpstreamTls {
   const pem = (
     name: 'tls-cert-file' | 'tls-client-cert-file' | 'tls-client-key-file',
   ): Buffer | undefined =>
-    settings.text(name) === '' ? undefined : normalizePem(readNamedFile(name, settings.path(name)))
+    settings.text(name) === ''
+      ? undefined
+      : normalizePem(readNamedFile(name, settings.path(name)), name)
   const certificate = parseCertificate(pem('tls-cert-file'))
   const name =
     /(?:DNS|IP Address):([^,]+)/.exec(certificate.subjectAltName ?? '') ??

@@ -2,6 +2,7 @@ import { compileGlob } from '../../shared/base/glob.ts'
 import { quoteWord, splitWords } from '../../shared/base/words.ts'
 import { hasTrailingComment, unquotedHashes } from './comments.ts'
 import { directiveNames, findDirective, type Directive } from './directives.ts'
+import { MAX_LINE_BYTES } from './parse.ts'
 import { isRedacted, redact, REDACTED } from './redaction.ts'
 import { settingOf, valueOf } from './settings.ts'
 import type { Setting, SettingMap, Settings } from './settings.ts'
@@ -127,6 +128,11 @@ function refusalOf(directive: Directive, current: Settings, client: SetClient): 
 }
 
 function readValue(directive: Directive, value: string, current: Setting): Parsed | Refusal {
+  // CONFIG REWRITE must write a file that loads.
+  const isTooLong = (line: string): boolean =>
+    directive.name.length + quoteWord(line).length >= MAX_LINE_BYTES
+  if ((directive.type === 'lines' ? value.split('\n') : [value]).some(isTooLong))
+    return { reason: 'the value is longer than 1 MiB' }
   if (directive.type === 'lines') return readLines(directive, value, valueOf(current, 'lines'))
   // CONFIG SET of a list replaces it; classes of buffer limits that are not named stay.
   return parseValue(directive, [value], directive.type === 'list' ? undefined : current.value)

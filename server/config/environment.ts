@@ -2,16 +2,12 @@ import { splitWords } from '../../shared/base/words.ts'
 import { toByteString } from '../base/byte-string.ts'
 import { COMMENT_REMEDY, unquotedHashes } from './comments.ts'
 import { findDirective } from './directives.ts'
-import { foreignListSyntax, LIST_REMEDY } from './lists.ts'
+import { LIST_FORM, readList } from './lists.ts'
 import { ConfigError, type Statement } from './parse.ts'
-import { isOneWord, isValid } from './words.ts'
+import { isOneWord } from './words.ts'
 
 /** Prefix of the environment variables that count; clusters inject others that begin with `RESPCAST_`. */
 const PREFIX = 'RESPCAST_CONF_'
-
-/** The keyword of a line of an ACL file. Followed by a rule, it is the name of a user. */
-const USER_KEYWORD =
-  /(?:^|[ \t])user[ \t]+(?!(?:on|off|nopass|reset(?:pass|keys|channels)?|all(?:keys|channels|commands)|nocommands|clearselectors|(?:skip-)?sanitize-payload)(?:\s|$))(?=\w)/gim
 
 /** A rule of a user that names the variable with its password. Compose and Kubernetes cannot escape a value for a line of words. */
 const PASSWORD_FROM = /^password-from=(\w+)$/
@@ -44,29 +40,11 @@ export function readEnvironment(env: Environment, onMistake: OnMistake): Stateme
 }
 
 function readVariable(variable: string, env: Environment): Statement[] {
-  const text = toByteString(env[variable] ?? '')
   const written = variable.slice(PREFIX.length).toLowerCase().replaceAll('_', '-')
   const unnumbered = written.replace(/-\d+$/, '')
   const name = findDirective(unnumbered)?.type === 'lines' ? unnumbered : written
-  const directive = findDirective(name)
   const where = variablePlace(variable)
-  // Splitting would report a JSON array as unbalanced quotes.
-  const foreign = directive?.type === 'list' && foreignListSyntax(text)
-  if (foreign) throw new ConfigError(where, '', name, foreign, LIST_REMEDY)
-  // A single value may hold anything; quoting matters only for directives of several words.
-  const values =
-    directive && isOneWord(directive)
-      ? [{ words: [text], hashes: [] }]
-      : splitLines(name === 'user' ? fromAclFile(text) : text, where, name).filter(
-          ({ words: [first] }) => directive?.type !== 'lines' || first !== '',
-        )
-  return values.map((value) => {
-    // A line that was pasted from a configuration file starts with the directive.
-    const skipped = Number(
-      directive?.type === 'lines' && value.words[0] === name && !isValid(directive, value.words),
-    )
-    const words = value.words.slice(skipped)
-    const hashes = value.hashes.map((at) => at - skipped)
+  return linesOf(env[variable] ?? '', name, where).map(({ words, hashes }) => {
     const line = [name, ...words].join(' ')
     const resolved = name === 'user' ? words.map((word) => ruleOf(word, env, where)) : words
     return { name, words: resolved, hashes, text: line, kind: 'environment', where }
@@ -83,50 +61,32 @@ function ruleOf(word: string, env: Environment, where: string): string {
   return `>${password}`
 }
 
-/** Accepts a pasted ACL file, even from a form that has joined its lines. */
-function fromAclFile(text: string): string {
+/** Splits a variable's value as its directive needs it. */
+function linesOf(text: string, name: string, where: string): Pick<Statement, 'words' | 'hashes'>[] {
+  const directive = findDirective(name)
+  // A single value may hold anything; quoting matters only for directives of several words.
+  if (!directive || isOneWord(directive)) return [{ words: [toByteString(text)], hashes: [] }]
+  if (directive.type === 'list') return [{ words: itemsOf(text, name, where), hashes: [] }]
   const lines = text
-    .replace(/^\xef\xbb\xbf/, '')
-    .replaceAll(/^[ \t]*#.*/gm, '')
-    .split('\n')
-  const isPasted = (line: string): boolean => line.trimStart().search(USER_KEYWORD) === 0
-  if (!lines.some(isPasted)) return text
-  return lines
-    .map((line) => (isPasted(line) ? line.replaceAll(USER_KEYWORD, '\n') : line))
-    .join('\n')
-}
-
-function splitLines(
-  text: string,
-  where: string,
-  name: string,
-): Pick<Statement, 'words' | 'hashes'>[] {
-  // A blank line must not empty the list before it.
-  const lines = text
-    .replace(/^\xef\xbb\xbf/, '')
+    .replace(/^\ufeff/, '')
     .split('\n')
     .filter((line) => /[^ \t\r]/.test(line))
-  return (lines.length === 0 ? [''] : lines).map((line) => {
+  return lines.map(toByteString).flatMap((line) => {
     const words = splitWords(line)
-    if (words) return { words: words.length === 0 ? [''] : words, hashes: unquotedHashes(line) }
-    if (/^\s*\[\s*["']/.test(text))
-      throw new ConfigError(
-        where,
-        '',
-        name,
-        'the value is a JSON array',
-        'Write it as in a configuration file.',
-      )
-    throw new ConfigError(
-      where,
-      '',
-      name,
-      'unbalanced quotes',
-      /\s#/.test(line)
-        ? `Close each quote. ${COMMENT_REMEDY}`
-        : 'Close each quote, and follow it with a space or the end of the value.',
-    )
+    // An empty variable may be left with its quotes.
+    if (words) return words[0] === '' ? [] : { words, hashes: unquotedHashes(line) }
+    const remedy = `Close each quote, and write no JSON array. ${COMMENT_REMEDY}`
+    throw new ConfigError(where, '', name, 'unbalanced quotes', remedy)
   })
+}
+
+function itemsOf(text: string, name: string, where: string): string[] {
+  const items = readList(text)
+  if (typeof items === 'string') throw new ConfigError(where, '', name, items, LIST_FORM)
+  // As in Redis, the only word of a list is split at spaces.
+  if (items.length === 1 && items[0]?.includes(' '))
+    throw new ConfigError(where, '', name, 'the only item cannot contain a space', LIST_FORM)
+  return items.length === 0 ? [''] : items.map(toByteString)
 }
 
 const VARIABLE_PLACE = 'environment '

@@ -1,4 +1,5 @@
 import { readFileSync, statSync, type Stats } from 'node:fs'
+import { decodeTextFile } from '../base/text-encoding.ts'
 import { DIRECTIVES, findDirective, type LineStart, type NameOf } from './directives.ts'
 import { issuersOf } from './issuers.ts'
 import type { Settings } from './settings.ts'
@@ -46,6 +47,15 @@ export function isReadOnce(path: string): boolean {
 export function readRegularFile(path: string): string {
   try {
     return statSync(path).isFile() ? readFileSync(path, 'latin1') : ''
+  } catch {
+    return ''
+  }
+}
+
+/** As {@link readRegularFile}, decoded. Empty for a file that is no text. */
+export function readRegularText(path: string): string {
+  try {
+    return decodeTextFile(Buffer.from(readRegularFile(path), 'latin1'), path)
   } catch {
     return ''
   }

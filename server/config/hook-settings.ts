@@ -40,7 +40,12 @@ export function readHookKeys(settings: Settings): Buffer[] {
     )
   }
   const text =
-    path === '' ? inline : decodeTextFile(readNamedFile('publish-hook-secret-file', path))
+    path === ''
+      ? inline
+      : decodeTextFile(
+          readNamedFile('publish-hook-secret-file', path),
+          `publish-hook-secret-file ${path}`,
+        )
   const directive = path === '' ? 'publish-hook-secret' : 'publish-hook-secret-file'
   const source = path === '' ? directive : `${directive} ${path}`
   if (text.trim() === '')

@@ -1,86 +1,84 @@
-// Lists as people type or paste them into a variable or a flag.
+// The grammar of a list in a variable or a flag of `respcast init`: items between commas or white space, or a JSON array.
 
-const QUOTED = /^(?:"([^"]*)"|'([^']*)'|`([^`]*)`|“([^”]*)”|‘([^’]*)’)$/
+/** The remedy for a list that {@link readList} rejects. */
+export const LIST_FORM = 'Write a,b or a JSON array such as ["a","b"], without comments.'
 
-/** A `#` that touches a word is part of a name, as in `#general` and `lang:c#`. */
-const COMMENT = /(?<=^|[ ,"'])(?:#+|\/\/) .*|(?<=[^,] |\n)#+$|^#+(?=\n)/gm
+/** One pair of quotes, which `docker run --env-file` keeps. */
+const OUTER_QUOTES = /^"([^"\\]*)"$|^'([^'\\]*)'$/
 
-/** Brackets around the whole text, unlike those of `[ab]:[12]`. */
-const BRACKETED = /^\[((?:[^[\]]|\[[^[\]]*\])*)\],?$/
+const ITEM = /"([^"\\]*)"(?![^\t-\r ,])|'([^'\\]*)'(?![^\t-\r ,])|[^\t-\r ,]+/g
 
-const ASSIGNMENT = /(?:^|[\s,"'])(?:RESPCAST_\w+|REDIS_URL|[A-Z_]*(?:CHANNELS|ORIGINS?))(?: ?=|: )/
+/** A variable of a shell or a template that was not expanded. `$SYS` is a usual channel name. */
+export const UNEXPANDED = /\$[{(]|\{\{|%[A-Z_]{3,}%|(?:^|\/\/)\$(?!SYS)[A-Z]|^<\w/
 
-/** `$SYS` is a usual channel name. */
-const UNEXPANDED =
-  /\$[{(]|\{\{[ .]|^\{\{[\w.]+\}\}$|%[A-Z_]{3,}%|\$(?:[A-Z]+_[A-Z_]+|CHANNELS|ORIGINS?)(?![\w:*])/
+/** The value of a switch, which is valid as a name too. */
+export const SWITCH = /^(yes|no|on|off|true|false)$/i
 
-/** Text that would add items that were not meant. No cause repeats it, because a paste may include a secret. */
-const MISTAKES: readonly (readonly [RegExp, string])[] = [
-  [ASSIGNMENT, "it contains a variable's name; set only the value"],
-  [UNEXPANDED, 'it contains a variable that was not expanded'],
-  [/^<[\w -]+>$/, 'it is a placeholder'],
-  [/\*\\[nr]/, 'it contains \\n in place of a line break'],
-  [
-    /(?:^|[ \n]);|;.*[^ ,;\n] +[^ ,;\n]| (?:--?|[–—]) | \/\/\w|\*# |\/\* .* \*\//,
-    'it seems to contain a comment; remove it',
-  ],
-  [
-    /[^ ,\n][ \n]+#[^ ,\n]+[ ,]+[^ ,#\n]|[,\n] *#[^ ,\n]+ +[^ ,#\n]|^#[^ ,\n]+[ ,]+[^ ,#\n].*(?<!,)\n/,
-    'a # may start a comment or a name; remove the comment, or put a comma between all items',
-  ],
-  [
-    /[^ ,;\n] +["'&]?\*["']?(?![^ ,;\n])|(?:^|[ ,;\n])\* +[^ ,;\n]/,
-    'a lone * among other words would allow everything; remove it, or the words',
-  ],
-  [
-    /(?<!\\)(?:\([^() ,\n]*[ ,\n][^()]*\)|\{[^{} ,\n]*[ ,\n][^{}]*\}|\[[^[\] ,\n]*[ ,\n][^[\]]*\])/,
-    'it has a comma or space within brackets; write each item in full',
-  ],
-]
+/** Quotes, separators and assignments. */
+const FOREIGN = /["'`“”‘’,;\s]|^RESPCAST_|^[A-Z_]+=|\*\\[nr]/
 
-/**
- * Splits a list at commas, semicolons and ASCII white space. It may be a JSON or YAML list, and have comments.
- *
- * @param variable The name that may have been pasted along with the value.
- * @returns The items, or the reason why the text is ambiguous.
- */
-export function readList(text: string, variable?: string): string[] | string {
-  const lines = text.replaceAll(/\r\n?/g, '\n').replaceAll(/[\t\v\f ]+/g, ' ')
-  const bare = unquoted(unquoted(lines).replaceAll(COMMENT, ''))
-  const value = variable
-    ? unquoted(bare.replace(new RegExp(`^(?:export |- )?${variable}(?: ?=|:\\s)`), ''))
-    : bare
-  const [, inner] = BRACKETED.exec(value) ?? []
-  if (inner === '*') return '[*] may be a list or a character class; remove the brackets'
-  // `[abc]` is a character class.
-  const isArray = inner !== undefined && /^$|[\s,"']|\w{2}[:./*]/.test(inner)
-  const list = (isArray ? inner : value).replaceAll(/^ ?- /gm, '').trim()
-  const mistake = MISTAKES.find(([pattern]) => pattern.test(list))
-  if (mistake) return mistake[1]
-  const items = list.split(/[\n ,;]+/)
-  if (items.some((item) => /["']|^[“‘]/.test(unquoted(item)) || /^".*\\/.test(item)))
-    return 'it has unbalanced quotes, or a separator or backslash within quotes'
-  return items.map(unquoted).filter((item) => item !== '')
+/** White space without a comma, as in a sentence. */
+const WORDS = /[^\s,]\s+[^\s,]/
+
+/** Among other words, these start a comment or a bullet. */
+const MARKER = /^(?:#|\/\/|\/\*$|[-–—]+$)/
+
+/** Reports whether a name or pattern seems to contain the syntax of another format. */
+export function hasForeignSyntax(item: string): boolean {
+  const bare = item.replaceAll(/\\[^nr]/g, '')
+  const isOpen = ['()', '[]', '{}'].some(
+    ([open = '', close = '']) => bare.includes(open) !== bare.includes(close),
+  )
+  // Brackets around a whole item are a list, unless they hold an IPv6 address.
+  return (
+    isOpen ||
+    FOREIGN.test(bare) ||
+    UNEXPANDED.test(bare) ||
+    /^\[(?![\da-f:.]+(%\w+)?\])[^\]]*\]$/i.test(bare)
+  )
 }
 
-/** The remedy for {@link foreignListSyntax}. */
-export const LIST_REMEDY = 'Write only the items, separated by spaces.'
-
-/** Names the syntax of another format in the value of a list directive, whose items are separated by spaces. */
-export function foreignListSyntax(text: string): string | undefined {
-  const value = unquoted(text.replace(/^\xef\xbb\xbf/, ''))
-  if (ASSIGNMENT.test(value)) return "the value contains a variable's name"
-  // `[::1]` is an address.
-  if (BRACKETED.test(value) && !/^\[[\da-f]*:[\da-f:.]+(%\w+)?\],?$/i.test(value))
-    return 'the value is a JSON array or a list in brackets'
-  const outsideQuotes = value.replaceAll(/"[^"]*"|'[^']*'/g, '""')
-  if (/^"" *,/.test(outsideQuotes)) return 'the value has commas between quoted items'
-  return /(?:^|\s)(?:\/\/\w*|--|;)\s+\S|\s\(\w+\s.*\)/.test(outsideQuotes)
-    ? 'the value seems to contain a comment'
-    : undefined
+/** @returns The items, or the reason why there are none. It never repeats the text, because a paste may include a secret. */
+export function readList(text: string): string[] | string {
+  const list = (OUTER_QUOTES.exec(text.trim())?.slice(1).join('') ?? text).trim()
+  if (/^\[\s*["\]]/.test(list)) return readArray(list)
+  const hasWords = WORDS.test(list)
+  const items: string[] = []
+  for (const [word, double, single] of list.matchAll(ITEM)) {
+    const quoted = double ?? single
+    if (quoted === undefined && (hasForeignSyntax(word) || (hasWords && MARKER.test(word))))
+      return `item ${items.length + 1} is part of a comment, a variable or another syntax`
+    items.push(quoted ?? word)
+  }
+  return items.filter((item) => item !== '')
 }
 
-/** `trim` also removes a BOM. */
-function unquoted(text: string): string {
-  return (QUOTED.exec(text.trim())?.slice(1).join('') ?? text).trim()
+/** Reads channel patterns or origins, where a stray `*` would allow everything. @returns As {@link readList}. */
+export function readPatterns(text: string): string[] | string {
+  const items = readList(text)
+  if (typeof items === 'string') return items
+  if (items.some((item) => /[\0- ]/.test(item)))
+    return 'an item has white space or a control character'
+  return items.length > 1 && WORDS.test(text) && items.some((item) => /^&?\*$/.test(item))
+    ? 'a lone * among other words would allow everything'
+    : items
+}
+
+/** Reports whether the words of a list in a file or a flag are a JSON array, or end in a comment, which would add items. */
+export function isForeignList(words: readonly string[]): boolean {
+  const opens = /^(?:\/\/\w*|--|;|\(\w+|\[[^\]]*|.*",)$/
+  return (
+    /^(?:\[["']|\[\]$|RESPCAST_\w+[=:])/.test(words[0] ?? '') ||
+    words.slice(0, -1).some((word) => opens.test(word))
+  )
+}
+
+function readArray(json: string): string[] | string {
+  try {
+    const items = JSON.parse(json) as unknown[]
+    if (items.every((item) => typeof item === 'string' && item !== '')) return items as string[]
+  } catch {
+    // The parser's message would quote the text.
+  }
+  return 'it is not a valid JSON array of strings'
 }

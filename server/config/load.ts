@@ -7,7 +7,7 @@ import type { Directive } from './directives.ts'
 import { readEnvironment, type Environment, type OnMistake } from './environment.ts'
 import { isReadOnce } from './files.ts'
 import { meetsStrangers } from './listeners.ts'
-import { foreignListSyntax, LIST_REMEDY } from './lists.ts'
+import { isForeignList } from './lists.ts'
 import type { Refusal, Spec } from './spec.ts'
 import { platformStatements } from './starter/platform.ts'
 import { ACL } from './tables/access.ts'
@@ -129,6 +129,16 @@ export function loadSources(input: Sources, onMistake: OnMistake = raise): Loade
   }
 }
 
+/** Overrides directives of a loaded configuration, as statements after all of its sources would. */
+export function overridden(loaded: LoadedConfig, statements: readonly Statement[]): LoadedConfig {
+  const settings = new Map(loaded.settings)
+  for (const each of statements)
+    applyStatement(settings, findDirective(each.name) as Directive, each)
+  if (meetsStrangers(new Settings(settings, loaded.cwd))) tightenDefaults(settings)
+  const { reread } = loaded
+  return { ...loaded, settings, reread: reread && (() => overridden(reread(), statements)) }
+}
+
 function loginStatements(upstream: Statement): Statement[] {
   return loginOf(upstream.words[0] ?? '').map(([name, value]) => ({
     ...upstream,
@@ -189,11 +199,20 @@ function applyStatement(
   if (hasTrailingComment(directive, statement.words, statement.hashes)) {
     throw valueError(statement, directive, TRAILING_COMMENT)
   }
-  const items = statement.words.map((word) => (word.includes(' ') ? quoteWord(word) : word))
-  const foreign = directive.type === 'list' && foreignListSyntax(items.join(' '))
-  if (foreign) {
+  if (
+    directive.type === 'list' &&
+    statement.kind !== 'environment' &&
+    isForeignList(statement.words)
+  ) {
     const { where, name } = statement
-    throw new ConfigError(where, `${name} ...`, name, foreign, LIST_REMEDY)
+    const reason = 'the value has a comment, a variable or a JSON array'
+    throw new ConfigError(
+      where,
+      `${name} ...`,
+      name,
+      reason,
+      'Write only the items, separated by spaces.',
+    )
   }
   const current = settingOf(settings, directive)
   const parsed = parseValue(directive, statement.words, addedTo(current, statement.kind))
@@ -251,7 +270,7 @@ const SEPARATOR_REMEDY = 'Separate the directive and its value with a space, wit
 
 /** Recognizes the syntax of other formats, and damage by editors. @param start The part of the name that is well-formed. */
 function syntaxMistake(
-  { name, text, kind }: Statement,
+  { name, kind }: Statement,
   start: string,
 ): [reason: string, remedy: string] | undefined {
   const rest = name.slice(start.length)
@@ -263,7 +282,7 @@ function syntaxMistake(
   if (rest.startsWith('\xc2\xa0')) {
     return ['the line contains a non-breaking space', 'Replace it with an ordinary space.']
   }
-  if (text.includes('\0') || /^[\x80-\xff]/.test(name)) {
+  if (/^[\x80-\xff]/.test(name)) {
     return [
       'the line is not plain text, or the file mixes encodings',
       'Retype the line, and save the whole file as UTF-8.',
@@ -324,6 +343,8 @@ function remedyFor(spec: Spec, statement: Statement, refusal: Refusal): string {
     return COMMENT_REMEDY
   }
   if (statement.words.length > 1 && /^[=:]$/.test(statement.words[0] ?? '')) return SEPARATOR_REMEDY
+  if (statement.words[0] === statement.name)
+    return `Write only the value, without ${statement.name}.`
   if (refusal.remedy !== undefined) return refusal.remedy
   switch (spec.type) {
     case 'boolean':

@@ -18,7 +18,7 @@ export function readMetricsToken(settings: Settings): string | undefined {
   const text =
     path === ''
       ? settings.text('metrics-token')
-      : decodeTextFile(readNamedFile('metrics-token-file', path))
+      : decodeTextFile(readNamedFile('metrics-token-file', path), directive)
   if (path === '' && text === '') return undefined
   const token = text.trim()
   if (/^[!-~]+$/.test(token) && token.length >= LEAST_BYTES) return token

@@ -1,4 +1,4 @@
-import { foreignListSyntax, readList } from './lists.ts'
+import { isForeignList, readPatterns } from './lists.ts'
 
 /** An entry of `ws-allowed-origins`. */
 export interface OriginRule {
@@ -37,8 +37,7 @@ export function originRules(entries: readonly string[]): readonly OriginRule[] {
 
 /** The problem of the entries, if there is one: a check of the directive. */
 export function originProblem(entries: readonly string[]): string | undefined {
-  const foreign = foreignListSyntax(entries.join(' '))
-  if (foreign) return foreign
+  if (isForeignList(entries)) return 'write only the origins, separated by spaces'
   try {
     originRules(entries)
     return undefined
@@ -49,7 +48,7 @@ export function originProblem(entries: readonly string[]): string | undefined {
 
 /** Reads the origins of a flag, or of `RESPCAST_ORIGINS`. @returns The entries, or why they are unusable. */
 export function readOrigins(text: string): string[] | string {
-  const entries = readList(text, 'RESPCAST_ORIGINS')
+  const entries = readPatterns(text)
   return typeof entries === 'string' ? entries : (originProblem(entries) ?? entries)
 }
 

@@ -7,6 +7,9 @@ import { RespcastError } from '../base/errors.ts'
 import { decodeTextFile } from '../base/text-encoding.ts'
 import { COMMENT_REMEDY, unquotedHashes } from './comments.ts'
 
+/** An error repeats this much of its statement. */
+const MAX_SHOWN = 1_000
+
 /**
  * A configuration that cannot be used; `message` is one line: place, statement, error, remedy.
  *
@@ -31,7 +34,11 @@ export class ConfigError extends RespcastError {
   ) {
     super(
       'ERR_CONFIG',
-      oneLine([where, shown, `${reason}. ${remedy}`].filter((part) => part !== '').join(': ')),
+      oneLine(
+        [where, shown.slice(0, MAX_SHOWN), `${reason}. ${remedy}`]
+          .filter((part) => part !== '')
+          .join(': '),
+      ),
       { directives: [directive, ...others] },
     )
     this.name = 'ConfigError'
@@ -75,6 +82,12 @@ export interface Statement {
   readonly where: string
 }
 
+/** The longest line. */
+export const MAX_LINE_BYTES = 2 ** 20
+
+/** CONFIG REWRITE writes all rules of a user into one line. */
+const MAX_USER_LINE_BYTES = 16 * 2 ** 20
+
 /** Files may include each other this deep. */
 const MAX_DEPTH = 16
 
@@ -104,14 +117,19 @@ export function readConfigFile(path: string, cwd: string, where = 'command line'
  *
  * @param text Byte string.
  * @param name Name of the file, for messages.
- * @throws {ConfigError} Quotes are unbalanced.
+ * @throws {ConfigError} Quotes are unbalanced, or a line is too long.
  */
 export function parseConfig(text: string, name: string): Statement[] {
   const statements: Statement[] = []
   text.split('\n').forEach((raw, index) => {
-    const line = raw.replace(/^[ \t\r]+|[ \t\r]+$/g, '')
-    if (line === '' || line.startsWith('#')) return
     const where = `${name}:${index + 1}`
+    const most = raw.startsWith('user ') ? MAX_USER_LINE_BYTES : MAX_LINE_BYTES
+    if (raw.length > most) {
+      const remedy = most === MAX_LINE_BYTES ? 'Shorten it.' : 'Move the users to an aclfile.'
+      throw new ConfigError(where, '', '', `the line is longer than ${most / 2 ** 20} MiB`, remedy)
+    }
+    const line = raw.replace(/^[ \t\r]+|(?<![ \t\r])[ \t\r]+$/g, '')
+    if (line === '' || line.startsWith('#')) return
     const words = splitWords(line)
     if (!words) {
       // The line may hold a secret: the text before the quote is enough.
@@ -144,14 +162,14 @@ function readFile(
   const absolute = path === '-' ? path : resolve(cwd, path)
   if (open.includes(absolute)) fail('the file includes itself')
   if (open.length >= MAX_DEPTH) fail(`more than ${MAX_DEPTH} nested includes`)
-  let text: string
+  let bytes: Buffer
   try {
-    text = decodeTextFile(readFileSync(absolute === '-' ? 0 : absolute))
+    bytes = readFileSync(absolute === '-' ? 0 : absolute)
   } catch (error) {
     fail(`cannot read the file: ${(error as NodeJS.ErrnoException).code ?? String(error)}`)
   }
   const name = path === '-' ? 'standard input' : path
-  return expandIncludes(parseConfig(text, name), cwd, [...open, absolute])
+  return expandIncludes(parseConfig(decodeTextFile(bytes, name), name), cwd, [...open, absolute])
 }
 
 /**

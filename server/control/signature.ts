@@ -2,7 +2,7 @@ import { createHmac, createSecretKey, timingSafeEqual, type KeyObject } from 'no
 import type { Settings } from '../config/settings.ts'
 import type { Config } from '../config/store.ts'
 import { RespcastError } from '../base/errors.ts'
-import { detectEncoding } from '../base/text-encoding.ts'
+import { findTextMistake } from '../base/text-mistakes.ts'
 import { readNamedFile } from '../storage/files.ts'
 
 /** Shorter keys can be guessed. */
@@ -75,9 +75,8 @@ function readKeys(settings: Settings): [Buffer, ...Buffer[]] {
     .map((line) => line.replaceAll(/^[ \t\r]+|[ \t\r]+$/g, ''))
     .filter((line) => line !== '')
     .map((line) => Buffer.from(line, 'latin1'))
-  const { encoding } = detectEncoding(bytes)
   const unusable = (problem: string): RespcastError =>
-    keyFileError(path, encoding === 'UTF-8' ? problem : `is encoded as ${encoding}, not UTF-8`)
+    keyFileError(path, (bytes.includes(0) && findTextMistake(bytes)) || problem)
   if (first === undefined || others.length > 1) {
     throw unusable(first === undefined ? 'is empty' : 'has more than two keys')
   }

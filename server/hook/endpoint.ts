@@ -105,7 +105,7 @@ function parse(body: Buffer): unknown {
   let text: string
   let answer: unknown
   try {
-    text = UTF8.decode(toUtf8(body))
+    text = UTF8.decode(toUtf8(body, 'the response'))
     answer = JSON.parse(text)
   } catch {
     throw new Error('the response with status 200 is not JSON in UTF-8; send {} or 204 to pass')

@@ -42,7 +42,7 @@ export function keepTicketKeys(server: Server, { sharesTickets, ticketKeys }: Ti
 }
 
 function readSecret(path: string): string {
-  const secret = decodeTextFile(readNamedFile(DIRECTIVE, path)).trim()
+  const secret = decodeTextFile(readNamedFile(DIRECTIVE, path), `${DIRECTIVE} ${path}`).trim()
   if (/^[!-~]{32,}$/.test(secret)) return secret
   throw new RespcastError(
     'ERR_CONFIG',

@@ -201,8 +201,9 @@ function checkContext(options: ServerTls, settings: Settings): void {
  */
 function readPem(path: string, directive: string): Buffer {
   try {
-    return normalizePem(readFileSync(path))
+    return normalizePem(readFileSync(path), `${directive} ${path}`)
   } catch (error) {
+    if (error instanceof RespcastError) throw error
     const { code } = error as NodeJS.ErrnoException
     throw unusable(directive, path, `cannot be read (${code})`, 'Use a PEM file.')
   }

@@ -250,7 +250,7 @@ function readAuthorities(settings: Settings): Buffer | undefined {
 function readPem(settings: Settings, name: TextName): Buffer | undefined {
   const path = settings.path(name)
   if (path === '') return undefined
-  const pem = normalizePem(readNamedFile(name, path))
+  const pem = normalizePem(readNamedFile(name, path), `${name} ${path}`)
   if (pem.length > 0) return pem
   throw new RespcastError('ERR_CONFIG', `${name} ${path}: is empty. Use a PEM file.`, {
     directives: [name],

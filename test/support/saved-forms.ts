@@ -19,6 +19,10 @@ export const SAVED_FORMS: readonly (readonly [name: string, save: (text: string)
   ['UTF-8 with a BOM and CRLF', (text) => Buffer.from(BOM + crlf(text))],
   ['UTF-16LE with a BOM and CRLF', (text) => utf16(BOM + crlf(text))],
   ['UTF-16BE with a BOM', (text) => utf16(BOM + text).swap16()],
+]
+
+/** Those that are rejected. */
+export const UNSUPPORTED_FORMS: typeof SAVED_FORMS = [
   ['UTF-16LE without a BOM', (text) => utf16(text)],
   ['UTF-16BE without a BOM', (text) => utf16(text).swap16()],
   ['UTF-32LE with a BOM', (text) => utf32(BOM + text)],

@@ -91,7 +91,10 @@ async function overHttp(name: OperationName, input: Fields, findApi: () => Api):
 export async function inputOf({ input, piped }: Invocation): Promise<Fields> {
   if (piped === undefined) return input
   const bytes = Buffer.concat((await process.stdin.toArray()) as Buffer[])
-  return { ...input, [piped]: piped === 'payload' ? bytes : decodeTextFile(bytes).trim() }
+  return {
+    ...input,
+    [piped]: piped === 'payload' ? bytes : decodeTextFile(bytes, 'standard input').trim(),
+  }
 }
 
 /** Exempts the channel and payload from the schema: like PUBLISH, the command takes any name and any bytes. */

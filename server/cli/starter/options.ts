@@ -1,7 +1,7 @@
 import { hasParameter } from '../../../shared/protocol/hook/pattern.ts'
 import { toByteString } from '../../base/byte-string.ts'
 import { findDirective, type Directive } from '../../config/directives.ts'
-import { readList } from '../../config/lists.ts'
+import { LIST_FORM, readList } from '../../config/lists.ts'
 import { readOrigins } from '../../config/origins.ts'
 import { concernsChannels, readChannels, SAMPLE_CHANNELS } from '../../config/starter/users.ts'
 import { parseValue } from '../../config/values.ts'
@@ -77,13 +77,14 @@ export function readOptions({ flags, words }: Arguments<typeof INIT>): InitOptio
   )
 }
 
-/** Reads each value of a repeated flag by itself, so that a comment ends with its value. */
+/** Reads each value of a repeated flag by itself. */
 function itemsOf(values: readonly string[], read: typeof readChannels): string[] | string {
   const lists = values.map(read)
   const problem = lists.find((list) => typeof list === 'string')
   const items = lists.flat()
   const isUnsafe = items.some((item) => /[\0-\x1f\\]/.test(item))
-  return problem ?? (isUnsafe ? 'it cannot contain backslashes or control characters' : items)
+  if (problem !== undefined) return `${problem}. ${LIST_FORM}`
+  return isUnsafe ? 'it cannot contain backslashes or control characters' : items
 }
 
 function withSender(rule: string): string {
@@ -105,7 +106,8 @@ function problemOfRules(
       if ('reason' in parsed) return `${flag}: ${parsed.reason}`
       const [pattern = ''] = words
       const items = readList(pattern)
-      if (typeof items === 'string') return `${flag}: ${items}`
+      if (typeof items === 'string')
+        return `${flag}: ${items}. Write only the patterns, separated by commas`
       if (items[0] !== pattern) return `${flag}: write only the patterns, separated by commas`
       if (hasParameter(pattern) && !channels.includes(pattern))
         return `${flag}: ${pattern} is a template, and a separate server knows only globs. Write * for each parameter, as in room:*. If the braces are a hash tag, add the pattern to --channels too`

@@ -36,7 +36,7 @@ function tokenAndOthers([first, ...others]: readonly string[]): [string, readonl
   const [second = '', ...rest] = others
   if (looksLikeToken(second) && existsSync(resolve(process.cwd(), first)))
     return [second, [first, ...rest]]
-  return [first === '-' ? decodeTextFile(readFileSync(0)) : first, others]
+  return [first === '-' ? decodeTextFile(readFileSync(0), 'standard input') : first, others]
 }
 
 function isDevToken(token: string): boolean {

@@ -51,14 +51,14 @@ export class ConfigFile {
       const saved = await readFile(path)
       // Settings and users are replaced and never changed, so that all slices see one state.
       const users = config.text('aclfile') === '' ? this.#users.list() : []
-      const steps = config.rewriting(decodeTextFile(saved), rulesOf(users))
+      const steps = config.rewriting(decodeTextFile(saved, path), rulesOf(users))
       const slice = this.#scheduler.timeSlice()
       let step = steps.next()
       while (step.done !== true) {
         if (slice.isOver) await slice.next()
         step = steps.next()
       }
-      const lineEnd = toUtf8(saved).includes('\r\n') ? '\r\n' : '\n'
+      const lineEnd = toUtf8(saved, path).includes('\r\n') ? '\r\n' : '\n'
       const content = Buffer.from(step.value.replaceAll('\n', lineEnd), 'latin1')
       const write = (): Promise<void> => replaceFileLater(path, content, undefined, 'kept')
       await (users.length === 0 ? write() : this.#localConfig.saving(users, write))

@@ -1,5 +1,5 @@
 import { EVENT_PREFIX } from '../../../shared/protocol/event-channels.ts'
-import { readList } from '../lists.ts'
+import { readPatterns } from '../lists.ts'
 import { isCovered } from '../warnings/glob-coverage.ts'
 
 /** The role of the first tokens. */
@@ -63,12 +63,11 @@ export function starterUsers({ channels, admin, backend }: StarterFacts): string
 
 /** Reads a list of channel patterns, which may have the `&` of an ACL rule. @returns The patterns, or why they are unusable. */
 export function readChannels(text: string): string[] | string {
-  const items = readList(text, 'RESPCAST_CHANNELS')
+  const items = readPatterns(text)
   if (typeof items === 'string') return items
   const patterns = items.map((item) => item.replace(/^&/, ''))
   if (patterns.length === 0) return 'it lists no channel pattern'
-  if (patterns.some((pattern) => /^$|[\0-\x1f]/.test(pattern)))
-    return 'a pattern is empty, or has a control character'
+  if (patterns.includes('')) return 'a pattern is empty'
   return patterns.some((pattern) => pattern.includes('{sub}'))
     ? 'the placeholder {sub} works only in roles; write * in its place'
     : patterns

@@ -1,7 +1,7 @@
 import { toByteString } from '../../base/byte-string.ts'
 import { findTextMistake, unwrap } from '../../base/text-mistakes.ts'
 import { variablePlace, type Environment, type OnMistake } from '../environment.ts'
-import { readList } from '../lists.ts'
+import { LIST_FORM, readPatterns } from '../lists.ts'
 import { ConfigError } from '../parse.ts'
 import { findPlaceholder } from '../warnings/placeholders.ts'
 import { readChannels } from './users.ts'
@@ -23,8 +23,8 @@ export class Variables {
   }
 
   origins(): string {
-    const remedy = 'List the origins of your pages, such as https://app.example.com.'
-    const origins = readList(this.#env['RESPCAST_ORIGINS'] ?? '', 'RESPCAST_ORIGINS')
+    const remedy = `List the origins of your pages, such as https://app.example.com. ${LIST_FORM}`
+    const origins = readPatterns(this.#env['RESPCAST_ORIGINS'] ?? '')
     if (typeof origins !== 'string' && origins.length > 0) return toByteString(origins.join(' '))
     const reason = typeof origins === 'string' ? origins : 'it is not set, or lists no origin'
     return this.#report('RESPCAST_ORIGINS', 'ws-allowed-origins', reason, remedy)
@@ -33,12 +33,7 @@ export class Variables {
   channels(): string[] {
     const channels = readChannels(this.#env['RESPCAST_CHANNELS'] ?? '')
     if (typeof channels !== 'string') return channels.map(toByteString)
-    this.#report(
-      'RESPCAST_CHANNELS',
-      '',
-      channels,
-      'List patterns with commas, such as room:*,user:*.',
-    )
+    this.#report('RESPCAST_CHANNELS', '', channels, `List patterns such as room:*. ${LIST_FORM}`)
     return []
   }
 

@@ -9,6 +9,9 @@ type Positions = readonly number[]
 /** Globs with many stars have exponentially many states. Beyond this number the answer is "not covered". */
 const MAX_STATES = 2_000
 
+/** Each byte of a glob costs a table of 256 entries, so longer ones are left out. */
+const MAX_GLOB_BYTES = 1_024
+
 const BYTES = Array.from({ length: 256 }, (_, byte) => byte)
 
 /**
@@ -19,7 +22,8 @@ const BYTES = Array.from({ length: 256 }, (_, byte) => byte)
  */
 export function isCovered(glob: string, others: readonly string[]): boolean {
   if (others.includes(glob)) return true
-  const globs = [glob, ...others].map(tokensOf)
+  if (glob.length > MAX_GLOB_BYTES) return false
+  const globs = [glob, ...others].filter(({ length }) => length <= MAX_GLOB_BYTES).map(tokensOf)
   const bytes = distinctBytes(globs.flat())
   const queue = [globs.map((tokens) => skipStars(tokens, [0]))]
   const seen = new Set<string>()

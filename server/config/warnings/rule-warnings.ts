@@ -1,3 +1,4 @@
+import { hasInvisible } from '../../../shared/base/words.ts'
 import { isParameter, sampleOf, type Family } from '../../library/channels/family.ts'
 import { needsSender } from '../../library/channels/rules.ts'
 import { hasLoneSurrogate, LONE_SURROGATE } from '../../../shared/base/bytes.ts'
@@ -10,7 +11,7 @@ import { readHistoryRule } from '../history-rules.ts'
 import { isCovered } from './glob-coverage.ts'
 import type { Settings } from '../settings.ts'
 import type { ValueWarning } from './warning.ts'
-import { findGlobMistake, type GlobUse } from './word-mistakes.ts'
+import { hasForeignSyntax, SWITCH } from '../lists.ts'
 
 interface Rule {
   /** A byte string. */
@@ -162,6 +163,27 @@ function userWarnings(settings: Settings): ValueWarning[] {
       return text === undefined ? [] : { directive: 'user', text }
     })
   })
+}
+
+/** What a glob is used for: a `history`, `presence` or `publish-hook` line, or a channel permission of a user or of a role. */
+type GlobUse = 'rule' | 'user' | 'role'
+
+/** A leading `{name}`, or one with digits, is more likely a Cluster hash tag. */
+const PLACEHOLDER = /\{(sub|iss|claim\.[^}]+)\}|.\{[a-z_.]+\}|<[\w-]+>/i
+
+/** A prefix, an ACL rule, or the wildcard of another system. */
+const NO_GLOB = /^&|[:./-][#>+%]?$|[:/]\.\*/
+
+/** A character after a backslash, or in a class after other text, is taken as intended. */
+function findGlobMistake(glob: string, use: GlobUse): string | undefined {
+  const plain = glob.replaceAll(/\\.|(?<=.)\[[^[\]]*\]/gs, '_')
+  if (hasForeignSyntax(plain) || hasInvisible(plain))
+    return 'has a quote, a separator, a variable or an invisible character'
+  if (NO_GLOB.test(plain) || (use === 'rule' && SWITCH.test(plain)))
+    return 'does not look like a glob'
+  return use !== 'role' && PLACEHOLDER.test(plain)
+    ? 'has a placeholder, which only roles fill in'
+    : undefined
 }
 
 function globProblem(

@@ -1,8 +1,7 @@
 import { fromByteString } from '../../base/byte-string.ts'
 import { shown } from '../../base/log.ts'
-import { decodeTextFile } from '../../base/text-encoding.ts'
 import { DIRECTIVES, takesEffect, type NameOf } from '../directives.ts'
-import { configuredFiles, readRegularFile } from '../files.ts'
+import { configuredFiles, readRegularText } from '../files.ts'
 import type { Settings } from '../settings.ts'
 import { passwordVariableOf } from '../starter/platform.ts'
 import { holdsSecret } from '../tables/tokens.ts'
@@ -56,9 +55,7 @@ function inlineSecrets(settings: Settings): Secret[] {
 function fileSecrets(settings: Settings): Secret[] {
   return configuredFiles(settings).flatMap(({ directive, path, kind, content }) => {
     if (kind !== 'input' || content !== 'secret') return []
-    const lines = decodeTextFile(Buffer.from(readRegularFile(path), 'latin1'))
-      .trim()
-      .split('\n')
+    const lines = readRegularText(path).trim().split('\n')
     if (directive === 'aclfile') {
       return lines
         .map((line) => line.trim().split(/[ \t]+/))

@@ -1,10 +1,10 @@
 import type { Family } from '../../library/channels/family.ts'
 import { fromByteString } from '../../base/byte-string.ts'
 import type { LineLog } from '../../base/log.ts'
-import { decodeTextFile } from '../../base/text-encoding.ts'
 import { findTextMistake } from '../../base/text-mistakes.ts'
 import { DIRECTIVES, findDirective, takesEffect } from '../directives.ts'
-import { readRegularFile } from '../files.ts'
+import { readRegularFile, readRegularText } from '../files.ts'
+import { hasForeignSyntax, SWITCH, UNEXPANDED } from '../lists.ts'
 import { issuersOf } from '../issuers.ts'
 import { listenerRouters, routeWarnings, type Router } from '../routes.ts'
 import { deploymentWarnings } from './deployment-warnings.ts'
@@ -16,7 +16,6 @@ import { ruleWarnings } from './rule-warnings.ts'
 import { secretWarnings } from './secret-warnings.ts'
 import type { Settings } from '../settings.ts'
 import type { ValueWarning } from './warning.ts'
-import { findWordMistake, type WordKind } from './word-mistakes.ts'
 
 /** Files whose readers ignore white space around the secret. */
 const TRIMMED_FILES = [
@@ -25,14 +24,11 @@ const TRIMMED_FILES = [
   'upstream-control-key-file',
 ] as const
 
-/** The reader of the metrics token decodes its file, so only quotes are left to report. */
-const AROUND_METRICS_TOKEN = /^(\xef\xbb\xbf|\xff\xfe|\xfe\xff)?\s*|\0|[\s\0]+$/g
-
 /** Values that are compared with the text of a token's claims. */
 const CLAIM_VALUE = /^(jwt-|issuer \S+ )(issuer|audience)$/
 
-/** Lists whose items may contain commas: audiences are arbitrary text, and the reader of origins splits at commas. */
-const FREE_LISTS = /audience$|^ws-allowed-origins$/
+/** A secret, free text, or a name, which has no separators in it. */
+type WordKind = 'secret' | 'text' | 'name'
 
 /** A word of a directive that was set. */
 interface WrittenWord {
@@ -52,6 +48,7 @@ export function valueWarnings(
   routers: readonly Router[] = listenerRouters(settings),
   families?: readonly Family[],
 ): ValueWarning[] {
+  const metricsFile = settings.path('metrics-token-file')
   return [
     ...secretWarnings(settings),
     ...wordWarnings(writtenWords(settings)),
@@ -67,11 +64,7 @@ export function valueWarnings(
     ...TRIMMED_FILES.flatMap((name) =>
       fileWarnings(name, settings.path(name), /^[ \t\r\n]+|[ \t\r\n]+$/g),
     ),
-    ...fileWarnings(
-      'metrics-token-file',
-      settings.path('metrics-token-file'),
-      AROUND_METRICS_TOKEN,
-    ),
+    ...secretWarning('metrics-token-file', metricsFile, readRegularText(metricsFile).trim()),
     ...hookSecretWarnings(settings.path('publish-hook-secret-file')),
     ...issuersOf(settings).flatMap(({ alias, secretFile, previousSecretFile }) => {
       const prefix = alias === undefined ? 'jwt-' : `issuer ${alias} `
@@ -138,7 +131,7 @@ function wordsOf(directive: string, like: string, words: readonly string[]): Wri
   if (type !== 'string' && type !== 'list' && type !== 'lines') return []
   const kindAt = (at: number): WordKind => {
     if (type === 'string') return sensitive === true && like !== 'jwt-jwks-url' ? 'secret' : 'text'
-    if (type === 'list') return FREE_LISTS.test(like) ? 'text' : 'name'
+    if (type === 'list') return like.endsWith('audience') ? 'text' : 'name'
     // A group may be an LDAP name, with commas and spaces.
     return like === 'jwt-group-role' && at === 1 ? 'name' : 'text'
   }
@@ -161,16 +154,21 @@ function wordWarnings(words: readonly WrittenWord[]): ValueWarning[] {
 function wordMistake({ directive, word, kind }: WrittenWord): string | undefined {
   const bytes = Buffer.from(directive === 'metrics-token' ? word.trim() : word, 'latin1')
   if (word === '=') return 'contains a lone ='
+  if (SWITCH.test(word)) return 'looks like yes or no, but this directive is not a switch'
   if (CLAIM_VALUE.test(directive)) {
     if (!Buffer.from(bytes.toString('utf8')).equals(bytes)) return 'is not valid UTF-8'
-    if (word.startsWith('=')) return 'starts with ='
-    if (/[,;]$/.test(word)) return 'ends with a comma or semicolon'
     if (directive.endsWith('audience') && word.includes(',')) {
       return 'contains a comma (lists are separated by spaces)'
     }
   }
-  const bare = directive === 'ws-allowed-origins' ? word.replace(/,$/, '') : word
-  return findTextMistake(bytes) ?? findWordMistake(fromByteString(bare), kind)
+  if (kind !== 'secret' && UNEXPANDED.test(word)) return 'contains a variable that was not expanded'
+  // The reader of origins splits at commas.
+  const name = directive === 'ws-allowed-origins' ? word.replaceAll(',', '') : word
+  if (kind === 'name' && hasForeignSyntax(fromByteString(name)))
+    return 'contains a comma, a quote or other syntax (lists are separated by spaces)'
+  return kind === 'text' && /.[,;]$/.test(word)
+    ? 'ends with a comma or semicolon'
+    : findTextMistake(bytes)
 }
 
 function replacedLists(settings: Settings): ValueWarning[] {
@@ -202,7 +200,10 @@ function unusedGroupRoles(settings: Settings): ValueWarning[] {
 
 /** @param ignored The part of the file that its reader drops. */
 function fileWarnings(directive: string, path: string, ignored: RegExp): ValueWarning[] {
-  const secret = readRegularFile(path).replace(ignored, '')
+  return secretWarning(directive, path, readRegularFile(path).replace(ignored, ''))
+}
+
+function secretWarning(directive: string, path: string, secret: string): ValueWarning[] {
   const mistake = findTextMistake(Buffer.from(secret, 'latin1'))
   if (mistake === undefined) return []
   const text =
@@ -211,19 +212,19 @@ function fileWarnings(directive: string, path: string, ignored: RegExp): ValueWa
   return [{ directive, text }]
 }
 
-/** Its reader accepts every encoding and line end, and rejects anything else. This names the cause of that error. */
+/** Its reader rejects anything but secrets. This names the cause of that error. */
 function hookSecretWarnings(path: string): ValueWarning[] {
-  const lines = decodeTextFile(Buffer.from(readRegularFile(path), 'latin1')).split('\n')
-  return lines.flatMap((line, at) => {
-    const secret = line.trim()
-    // It has a security warning already.
-    if (findPlaceholder(secret)) return []
-    const mistake = secret.startsWith('#')
-      ? 'is a comment'
-      : (findTextMistake(Buffer.from(secret, 'latin1')) ??
-        findWordMistake(fromByteString(secret), 'text'))
-    if (mistake === undefined) return []
-    const text = `line ${at + 1} of ${path} ${mistake}. Save only the secret.`
-    return { directive: 'publish-hook-secret-file', text }
-  })
+  return readRegularText(path)
+    .split('\n')
+    .flatMap((line, at) => {
+      const secret = line.trim()
+      // It has a security warning already.
+      if (findPlaceholder(secret)) return []
+      const mistake = secret.startsWith('#')
+        ? 'is a comment'
+        : wordMistake({ directive: '', word: secret, kind: 'text' })
+      if (mistake === undefined) return []
+      const text = `line ${at + 1} of ${path} ${mistake}. Save only the secret.`
+      return { directive: 'publish-hook-secret-file', text }
+    })
 }

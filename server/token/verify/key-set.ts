@@ -71,7 +71,8 @@ export function createKeySet(
       const jwksFile = file(source.path)
       const fileSource = {
         load: () => readBounded(source.path),
-        loadNow: () => toUtf8(readKeyFile(jwksFile, MAX_JWKS_BYTES)).toString('utf8'),
+        loadNow: () =>
+          toUtf8(readKeyFile(jwksFile, MAX_JWKS_BYTES), nameOf(jwksFile)).toString('utf8'),
         unusable: (problem: string, cause?: unknown) => unusable(jwksFile, problem, cause),
       }
       return new JwksCache(fileSource, clock, listener, times)
@@ -188,8 +189,12 @@ interface KeyFile {
   readonly path: string
 }
 
+function nameOf({ directive, path }: KeyFile): string {
+  return `${directive} ${path}`
+}
+
 function unusable(file: KeyFile, problem: string, cause?: unknown): RespcastError {
-  return new RespcastError('ERR_CONFIG', `${file.directive} ${file.path}: ${problem}`, {
+  return new RespcastError('ERR_CONFIG', `${nameOf(file)}: ${problem}`, {
     cause,
     directives: [file.directive],
   })
@@ -231,7 +236,7 @@ export function readSecretFile(file: KeyFile): Uint8Array {
 }
 
 function readPublicKey(file: KeyFile, algorithms: readonly string[]): VerificationKey {
-  const pem = normalizePem(readKeyFile(file))
+  const pem = normalizePem(readKeyFile(file), nameOf(file))
   const fail = (text: string): never => {
     throw unusable(file, text)
   }
@@ -255,7 +260,7 @@ function readPublicKey(file: KeyFile, algorithms: readonly string[]): Verificati
 }
 
 function readCertificates(file: KeyFile): string {
-  const pem = normalizePem(readKeyFile(file)).toString('latin1')
+  const pem = normalizePem(readKeyFile(file), nameOf(file)).toString('latin1')
   try {
     // TLS ignores text that is not a certificate, and would then trust no server.
     // oxlint-disable-next-line no-new -- The constructor validates.
@@ -275,7 +280,7 @@ async function readBounded(path: string): Promise<string> {
   try {
     const { size } = await file.stat()
     if (size > MAX_JWKS_BYTES) throw new Error(tooLong(MAX_JWKS_BYTES))
-    return toUtf8(await file.readFile().catch(fail)).toString('utf8')
+    return toUtf8(await file.readFile().catch(fail), path).toString('utf8')
   } finally {
     await file.close()
   }

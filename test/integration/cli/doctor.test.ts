@@ -98,7 +98,7 @@ test.each<[string, Setup, string, RegExp]>([
     'the one origin of a pasted list that no wildcard allows',
     {
       directives: { 'ws-allowed-origins': 'https://shop-*-acme.host.test' },
-      env: { RESPCAST_ORIGINS: '["https://shop-*-acme.host.test", "https://b.host.test"] # or *' },
+      env: { RESPCAST_ORIGINS: '["https://shop-*-acme.host.test", "https://b.host.test"]' },
     },
     'origin',
     /Add https:..b.host.test/,

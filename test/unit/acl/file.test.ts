@@ -54,7 +54,6 @@ describe('an ACL file', () => {
     ['user\xc2\xa0a\n', '/etc/users.acl:1: replace the non-breaking spaces with ordinary ones. '],
     ['user a on # comment\n', '/etc/users.acl:1: comments must be on their own line. '],
     ['user  a on\n', '/etc/users.acl:1: Syntax error. Put only one space before the username. '],
-    ['user a\nu\0s\0e\0r\0', '/etc/users.acl:2: the file mixes encodings; save it as UTF-8. '],
     ['\nUser a on\n', '/etc/users.acl:2 should start with user keyword followed by the username. '],
     ['user\n', '/etc/users.acl:1 should start with user keyword followed by the username. '],
     ['user a\vb on\n', "'/etc/users.acl:1: username 'a\vb' contains invalid characters. "],

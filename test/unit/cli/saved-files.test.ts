@@ -105,7 +105,6 @@ test.each([
   ['JWT_SECRET', `${SECRET}\r`, 'jwt-secret', 'ends with a line break'],
   ['REQUIREPASS', 'canary ', 'requirepass', 'ends with white space'],
   ['JWT_AUDIENCE', '= a', 'jwt-audience', 'contains a lone ='],
-  ['JWT_AUDIENCE', 'a,b', 'jwt-audience', 'contains a comma'],
   ['ISSUER', 'shop audience "caf\\xe9"', 'issuer shop audience', 'is not valid UTF-8'],
 ])('RESPCAST_CONF_%s=%j gets a warning', (name, value, directive, mistake) => {
   expect(valueWarnings(settingsOf({}, { [`RESPCAST_CONF_${name}`]: value }))).toEqual([

@@ -4,17 +4,6 @@ import { Config } from '../../../server/config/store.ts'
 
 const linesOf = (name, env) =>
   new Config(loadConfig({ argv: [], env, cwd: '/' })).lines(name).map((words) => words.join(' '))
-const USERS = ['default off', `backend on #${'a'.repeat(64)} &user:* (resetchannels &a +publish)`]
-const FILE = USERS.map((user) => `user ${user}\n`).join('')
-
-test.each([
-  ['as it is', FILE],
-  ['with a BOM, CRLF and comments', `\ufeff# the user's file\n\n${FILE}`.replaceAll('\n', '\r\n')],
-  ['with its lines joined', FILE.replaceAll('\n', ' ')],
-  ['after a line without the keyword', FILE.slice('user '.length)],
-])('an ACL file can be pasted %s', (_how, text) => {
-  expect(linesOf('user', { RESPCAST_CONF_USER: text })).toEqual(USERS)
-})
 
 test.each(['user on >pw', 'user >pw on', 'user', 'user ALLCHANNELS'])(
   '%s defines a user named user',
@@ -23,11 +12,11 @@ test.each(['user on >pw', 'user >pw on', 'user', 'user ALLCHANNELS'])(
   },
 )
 
-test('lines can start with their directive, and stand in numbered variables', () => {
+test('lines can stand in numbered variables', () => {
   const env = {
     RESPCAST_CONF_HISTORY_10: 'history',
     RESPCAST_CONF_HISTORY_2: 'b:*',
-    RESPCAST_CONF_HISTORY: 'history a:* count 5',
+    RESPCAST_CONF_HISTORY: 'a:* count 5',
   }
   expect(linesOf('history', env)).toEqual(['a:* count 5', 'b:*', 'history'])
 })
@@ -37,4 +26,15 @@ test("a user's password can stand in its own variable, which must be set", () =>
   expect(linesOf('user', { ...env, SECRET: 'a" "b' })).toEqual(['backend on >a" "b +@all'])
   expect(linesOf('user', { ...env, SECRET: 'a\\x41' })).toEqual(['backend on >a\\x41 +@all'])
   expect(() => linesOf('user', { ...env, SECRET: '' })).toThrow('SECRET is not set')
+})
+
+test('a line that starts with its directive is rejected with the form to write', () => {
+  expect(() => linesOf('history', { RESPCAST_CONF_HISTORY: 'history a:* count 5' })).toThrow(
+    'Write only the value, without history.',
+  )
+})
+
+test('the rules of a user are not split at commas, and a password keeps every byte', () => {
+  const rules = 'ann on >a,b;[c] &room:1,2'
+  expect(linesOf('user', { RESPCAST_CONF_USER: rules })).toEqual([rules])
 })

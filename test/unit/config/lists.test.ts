@@ -3,7 +3,7 @@ import { readOptions } from '../../../server/cli/starter/options.ts'
 import { parse } from '../../../server/cli/syntax/parse.ts'
 import { INIT } from '../../../server/cli/syntax/table.ts'
 import { VARIABLES } from '../../support/platform/variables.ts'
-import { configOf, failureOf } from './support.ts'
+import { configOf } from './support.ts'
 
 const platform = (env) => configOf({ argv: ['--platform'], env: { ...VARIABLES, ...env } })
 
@@ -36,89 +36,52 @@ describe.each([
   const filled = (form: string): string => form.replaceAll(/\b(NAME|A|B)\b/g, (word) => words[word])
 
   test.each([
-    'A,B # use * for all',
-    "A, B\t## don't add *, or user:{sub}",
-    'A,B #',
-    'A,B // or *',
-    '"A,B" # or "*"',
-    '"A,B # or *"',
-    '#\n# all: *\nA, # first\nB # second',
+    'A,B',
+    'A, B,',
+    'A B',
+    '"A,B"',
+    "'A B'",
+    '"A", "B"',
     '["A","B"]',
     `'["A", "B"]'`,
-    "['A', 'B',]",
     '[\n  "A",\n  "B"\n]',
-    '[A, B]',
-    '"A","B"',
-    '“A”, “B”',
-    '`A,B`',
-    '- A\n- "B"',
-    'A B',
-    'A; B;',
     '\ufeffA\r\nB\r\n',
-    'A,\u00a0B',
-    'NAME=A,B',
-    'export NAME="A,B"',
-    'NAME: [A, B]',
   ])('reads %j as its two items', (form) => {
     expect(read(filled(form))).toEqual([words.A, words.B])
   })
 
   test.each([
-    ...[
-      'A #use * for all',
-      'A #was B',
-      'A, #not B',
-      'A #B,*',
-      '#B,*\nA',
-      'A ; B',
-      'A; later B',
-      'A -- not B',
-      'A /* B */',
-      'A //not B',
-    ].map((form) => [form, /comment/]),
-    ...['A or *', '* A\n* B', 'room: *', 'A (use "*" for all)'].map((form) => [form, /lone \*/]),
-    ['A# use * for all', /comment|lone \*/],
-    ...[
-      '${NAME}',
-      'A,$MORE_ITEMS',
-      '${{ vars.X }}',
-      '{{ .Values.x }}',
-      '%NAME%',
-      '$(cat x)',
-      '${X:-A,*}',
-    ].map((form) => [form, /not expanded/]),
-    ...['{A,B}', 'A (not B yet)', '[*]'].map((form) => [form, /brackets/]),
-    ['["A", "B"', /quotes/],
-    ['<your list>', /placeholder/],
-    ['A\nRESPCAST_PASSWORD=canary', /^(?!.*canary).*variable's name/],
-  ])('rejects %j with the cause', (form, cause) => {
-    expect(() => read(filled(form))).toThrow(cause)
+    ...['A,B # use * for all', 'A,B #', 'A,B // or B', '"A,B" # or "*"', '"A,B # or B"'],
+    ...['A #was B', 'A, #not B', '#B\nA', 'A -- not B', 'A /* B */', 'A (not B yet)'],
+    ...["['A', 'B']", '["A", "B",]', '["A", "B"', '["A", 1]', '[A, B]', '[A]', '[*]', '{A,B}'],
+    ...['“A”, “B”', '`A,B`', '- A\n- B', 'A; B', 'A,\u00a0B', '"A'],
+    ...['NAME=A,B', 'export NAME="A,B"', 'NAME: A', 'A\nRESPCAST_PASSWORD=canary'],
+    ...['${NAME}', 'A,$MORE_ITEMS', '${{ vars.X }}', '%NAME%', '$(cat x)', '<your list>'],
+    ...['A or *', '* A\n* B', '["A +@all"]'],
+  ])('rejects %j with the form to write', (form) => {
+    expect(() => read(filled(form))).toThrow(/^(?!.*canary).*Write a,b or a JSON array/s)
   })
 })
 
 test.each([
   '#general,news',
-  '#general news',
   'news, #general, room:*',
-  'news #general #random',
-  'news\n#general\nroom:*',
   'lang:c#,room:*#',
   'a,#,b',
   'a,#',
   '[ab]',
-  '[*?]',
   '[ab]:*,room:[0-9]',
   '{shop}:*,{cart}',
   '$SYS,$SYS/*',
-  'ORG_ID=*',
   '/*,a//b',
   'voilà,a\\[,b\\]',
 ])('the channel patterns %j stay as they are', (text) => {
   expect(channelsOf(text)).toEqual(text.split(/[\n ,]+/))
 })
 
-test('a comment ends with its flag', () => {
-  expect(init('--channels', 'a # first', '--channels', 'b').channels).toEqual(['a', 'b'])
+test('a JSON array can have any pattern', () => {
+  const patterns = ['#a', 'ORG_ID=*', 'a,b;c', '[*?]']
+  expect(channelsOf(JSON.stringify(patterns))).toEqual(patterns)
 })
 
 test.each(['room:*;user:*', '[room:*]', 'room:${ID}'])('init writes no rule for %s', (text) => {
@@ -131,16 +94,16 @@ describe.each(['ws-allowed-origins', 'http-api-users', 'trusted-proxies', 'jwt-d
   (name) => {
     const variable = `RESPCAST_CONF_${name.toUpperCase().replaceAll('-', '_')}`
 
-    test.each([
-      ['["a","b"]', /JSON array/],
-      ['[a, b]', /brackets/],
-      [`${variable}=a`, /variable's name/],
-      ['a // not admin', /comment/],
-      ['a //not admin', /comment/],
-      ['a (not admin yet)', /comment/],
-    ])('rejects %j with the cause', (text, cause) => {
-      for (const input of [{ env: { [variable]: text } }, { argv: [`--${name}`, text] }])
-        expect(failureOf(() => configOf(input)).message).toMatch(cause)
+    test.each(['[a, b]', `${variable}=a`, 'a // not admin', 'a //not admin', 'a (not admin yet)'])(
+      'rejects %j with the form to write',
+      (text) => {
+        expect(() => configOf({ env: { [variable]: text } })).toThrow('Write a,b or a JSON array')
+        expect(() => configOf({ argv: [`--${name}`, text] })).toThrow('separated by spaces')
+      },
+    )
+
+    test('takes no JSON array as a flag', () => {
+      expect(() => configOf({ argv: [`--${name}`, '["a","b"]'] })).toThrow('separated by spaces')
     })
   },
 )
@@ -150,9 +113,17 @@ test('a quoted item is no comment', () => {
   expect(configOf({ env }).list('jwt-audience')).toEqual(['Shop (EU prod)', 'b'])
 })
 
+test.each(['a b', 'a,b', '"a, b"', '"a", "b"', '["a","b"]', 'a\r\nb'])(
+  'the variable of a list directive reads %j as two items',
+  (text) => {
+    const env = { RESPCAST_CONF_HTTP_API_USERS: text }
+    expect(configOf({ env }).list('http-api-users')).toEqual(['a', 'b'])
+  },
+)
+
 test.each([
   [{ RESPCAST_CONF_PRESENCE: '["a:*","b:*"]' }, /JSON array/],
-  [{ RESPCAST_CONF_HTTP_API_USERS: '"a", "b"' }, /commas between quoted items/],
+  [{ RESPCAST_CONF_JWT_AUDIENCE: '["a b"]' }, /cannot contain a space/],
 ])('%j is rejected with the cause', (env, cause) => {
   expect(() => configOf({ env })).toThrow(cause)
 })

@@ -149,7 +149,7 @@ describe('values as people write them', () => {
     ['requirepass=canary', 'with a space, without = or :'],
     ['port: 1', 'with a space, without = or :'],
     ['requirepass\xc2\xa0canary', 'non-breaking space'],
-    ['port 1\np\0o\0r\0t\0', 'mixes encodings'],
+    ['port 1\n\xe6\xbd\xb0\xe7\x91\xb2', 'mixes encodings'],
   ])('%j is rejected with its cause', (text, cause) => {
     const { message } = failureOf(() => configOfFile(text))
     expect(message).toContain(cause)

@@ -119,8 +119,8 @@ describe('a line that cannot be used is answered with one line: place, line, rea
       'respcast.conf:1: rename-command a: wrong number of arguments. See docs/reference/directives.md.',
     ],
     [
-      'port \x1b[31m\0',
-      "respcast.conf:1: port \\x1b[31m\\x00: argument couldn't be parsed into an integer. Use an integer from 0 to 65535.",
+      'port \x1b[31m\x01',
+      "respcast.conf:1: port \\x1b[31m\\x01: argument couldn't be parsed into an integer. Use an integer from 0 to 65535.",
     ],
     [
       'port "6',
@@ -141,5 +141,24 @@ describe('a line that cannot be used is answered with one line: place, line, rea
     'user alice on >hunter2\nuser alice on >hunter2',
   ])('%j: a secret is not repeated', (text) => {
     expect(failureOf(() => configOfFile(text)).message).not.toContain('hunter2')
+  })
+})
+
+describe('a line of more than 1 MiB', () => {
+  const long = 'a*'.repeat(2 ** 19)
+
+  test.each(['history', 'jwt-audience', '#'])('is rejected after %s', (start) => {
+    expect(failureOf(() => configOfFile(`port 1\n${start} ${long}`)).message).toBe(
+      'respcast.conf:2: the line is longer than 1 MiB. Shorten it.',
+    )
+  })
+
+  test('loads if it is a user, which CONFIG REWRITE may have written', () => {
+    expect(configOfFile(`user ann &${long}`).lines('user')).toEqual([['ann', `&${long}`]])
+    expect(() => configOfFile(`user ann &${long.repeat(16)}`)).toThrow('longer than 16 MiB')
+  })
+
+  test('cannot come from CONFIG SET', () => {
+    expect(configOf().set([['ws-allowed-origins', long]])).toContain('longer than 1 MiB')
   })
 })

@@ -116,7 +116,7 @@ test.each([
   ]),
   ['RESPCAST_ORIGINS', 'app.example', /no scheme/],
   ['RESPCAST_CHANNELS', 'user:{sub}', /only in roles/],
-  ['RESPCAST_CHANNELS', '"a,b', /quotes/],
+  ['RESPCAST_CHANNELS', '"a,b', /Write a,b/],
   ['RESPCAST_JWT_SECRET', '${canary}', /not expanded/],
   ['PORT', 'http', /integer/],
 ])('%s=%j is rejected by its name', (name, value, reason) => {

@@ -10,7 +10,7 @@ test.each([
     'publish-hook',
     "'publish-hook room:* ...' (respcast.conf:2) never applies: all its channels are matched earlier by 'publish-hook * ...' (respcast.conf:1).",
   ],
-  [`publish-hook room:*,user:* ${URL}`, 'publish-hook', 'contains a comma'],
+  [`publish-hook room:*,user:* ${URL}`, 'publish-hook', 'a separator'],
   [`publish-hook room:{id} ${URL}`, 'publish-hook', "only the channel named 'room:{id}'"],
   [`publish-hook room:* ${URL};`, 'publish-hook', 'ends with a comma or semicolon'],
   [`publish-hook room:* ${URL}\${KEY}`, 'publish-hook', 'variable that was not expanded'],

@@ -11,32 +11,31 @@ describe.each(['history', 'presence'])('a %s pattern', (directive) => {
   const warningsOf = (glob: string) => ruleWarnings(configOf({ argv: [`--${directive}`, glob] }))
 
   test.each([
-    ['room:*,user:*', 'contains a comma', "channels with names like 'room:x,user:x'"],
-    ['{room,user}:*', 'contains a comma', "channels with names like '{room,user}:x'"],
-    ['room:*;', 'semicolon', "channels with names like 'room:x;'"],
-    ['room:* user:*', 'contains white space', "channels with names like 'room:x user:x'"],
-    ['room:* count five', 'contains white space', "channels with names like 'room:x count five'"],
-    ['room:*\u00a0', 'contains white space', "channels with names like 'room:x\u00a0'"],
+    ['room:*,user:*', 'a separator', "channels with names like 'room:x,user:x'"],
+    ['{room,user}:*', 'a separator', "channels with names like '{room,user}:x'"],
+    ['room:*;', 'a separator', "channels with names like 'room:x;'"],
+    ['room:* user:*', 'a separator', "channels with names like 'room:x user:x'"],
+    ['room:* count five', 'a separator', "channels with names like 'room:x count five'"],
+    ['room:*\u00a0', 'a separator', "channels with names like 'room:x\u00a0'"],
     ['room:\u200b*', 'invisible', "channels with names like 'room:\\u{200b}x'"],
-    ['“room:*”', 'contains a quote', "channels with names like '“room:x”'"],
-    ['‘room:*’', 'contains a quote', "channels with names like '‘room:x’'"],
-    ['["room:*"]', 'character class', `channels that fit the whole text '["room:*"]'`],
-    ...['room:', 'room.', 'room/', 'private-', 'room_'].map((glob) => [
+    ['“room:*”', 'a quote', "channels with names like '“room:x”'"],
+    ['‘room:*’', 'a quote', "channels with names like '‘room:x’'"],
+    ['["room:*"]', 'a quote', `channels that fit the whole text '["room:*"]'`],
+    ...['room:', 'room.', 'room/', 'private-'].map((glob) => [
       glob,
-      'looks like a prefix',
+      'does not look like a glob',
       `the channel named '${glob}'`,
     ]),
-    ['yes', 'looks like yes or no', "the channel named 'yes'"],
-    ['OFF', 'looks like yes or no', "the channel named 'OFF'"],
-    ['100', 'looks like a setting', "the channel named '100'"],
+    ['yes', 'does not look like a glob', "the channel named 'yes'"],
+    ['OFF', 'does not look like a glob', "the channel named 'OFF'"],
     ['user:{sub}', 'placeholder', "the channel named 'user:{sub}'"],
     ['{sub}:*', 'placeholder', "channels with names like '{sub}:x'"],
     ['room:{id}', 'placeholder', "the channel named 'room:{id}'"],
     ['room:<id>', 'placeholder', "the channel named 'room:<id>'"],
     ['${ROOMS}', 'variable', "the channel named '${ROOMS}'"],
-    ['room:.*', 'regular expression', "channels with names like 'room:.x'"],
-    ['room/#', 'wildcard of another system', "the channel named 'room/#'"],
-    ['&room:*', 'belongs to ACL rules', "channels with names like '&room:x'"],
+    ['room:.*', 'does not look like a glob', "channels with names like 'room:.x'"],
+    ['room/#', 'does not look like a glob', "the channel named 'room/#'"],
+    ['&room:*', 'does not look like a glob', "channels with names like '&room:x'"],
   ])('%j is reported with what it matches', (glob, mistake, matches) => {
     const warnings = warningsOf(glob)
     expect(warnings).toEqual([{ directive, text: expect.stringContaining(mistake) }])
@@ -50,6 +49,10 @@ describe.each(['history', 'presence'])('a %s pattern', (directive) => {
     ...['{app}:*', 'app:{t1}:*', '__respcast__:*', '#general', 'my\\ room:*', 'a\\,b', '\\yes'],
   ])('%j is not reported', (glob) => {
     expect(warningsOf(glob)).toEqual([])
+  })
+
+  test('of a megabyte is not analyzed', () => {
+    expect(warningsOf('a*'.repeat(500_000))).toEqual([])
   })
 
   test('that can match nothing is reported', () => {
@@ -91,11 +94,11 @@ describe('a rule after others', () => {
 
 describe('a channel permission of a user line', () => {
   test.each([
-    ['ann on >canary &room:*,user:*', 'contains a comma'],
-    ['ann on &room:*; >canary', 'semicolon'],
-    ['role:member &room:', 'looks like a prefix'],
+    ['ann on >canary &room:*,user:*', 'a separator'],
+    ['ann on &room:*; >canary', 'a separator'],
+    ['role:member &room:', 'does not look like a glob'],
     ['browsers on &user:{sub}', 'placeholder'],
-    ['role:member "(+subscribe &a,b)"', 'contains a comma'],
+    ['role:member "(+subscribe &a,b)"', 'a separator'],
   ])('%j is reported', (line, mistake) => {
     const texts = textsOf(`user ${line}`)
     expect(texts).toEqual([expect.stringContaining(mistake)])

@@ -8,16 +8,14 @@ const GROUPS = 'jwt-claims-format groups\n'
 
 test.each([
   ['jwt-default-roles a,b', 'jwt-default-roles', 'contains a comma'],
-  ['jwt-default-roles a, b', 'jwt-default-roles', 'ends with a comma'],
-  ['jwt-default-roles "a b" c', 'jwt-default-roles', 'contains white space'],
-  ['jwt-default-roles {role}', 'jwt-default-roles', 'placeholder'],
-  ['jwt-audience “a b”', 'jwt-audience', 'starts or ends with a quote'],
+  ['jwt-default-roles a, b', 'jwt-default-roles', 'contains a comma'],
+  ['jwt-default-roles "a b" c', 'jwt-default-roles', 'other syntax'],
   ['jwt-issuer ${ISSUER}', 'jwt-issuer', 'variable that was not expanded'],
   ['issuer shop roles a-*,b-*', 'issuer shop roles', 'contains a comma'],
-  ['upstream-local-users admin;', 'upstream-local-users', 'ends with a comma or semicolon'],
+  ['upstream-local-users admin;', 'upstream-local-users', 'other syntax'],
   ['upstream-local-users no', 'upstream-local-users', 'not a switch'],
   ['bind 127.0.0.1,::1', 'bind', 'contains a comma'],
-  ['ws-allowed-origins https://a.example;', 'ws-allowed-origins', 'semicolon'],
+  ['ws-allowed-origins https://a.example;', 'ws-allowed-origins', 'other syntax'],
   ...[
     '*.vercel.app',
     'shop-*.vercel.app',
@@ -39,7 +37,7 @@ test.each([
   ['jwt-group-role staff editor', 'jwt-group-role', 'Set jwt-claims-format groups'],
   ['issuer shop group-role staff editor', 'issuer shop group-role', 'never applies'],
   ['ws-allowed-origins https://$HOST', 'ws-allowed-origins', 'not expanded'],
-  ['presence RESPCAST_CONF_PRESENCE=a:*', 'presence', "variable's name"],
+  ['presence RESPCAST_CONF_PRESENCE=a:*', 'presence', 'a variable'],
   ['presence yes', 'presence', "the channel named 'yes'"],
   [
     'jwt-audience a\njwt-audience b',

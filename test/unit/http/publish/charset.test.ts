@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { jsonAsUtf8 } from '../../../../server/http/publish/charset.ts'
-import { SAVED_FORMS } from '../../../support/saved-forms.ts'
+import { SAVED_FORMS, UNSUPPORTED_FORMS } from '../../../support/saved-forms.ts'
 
 const bytes = (text: string): Buffer => Buffer.from(text, 'latin1')
 
@@ -30,12 +30,8 @@ test.each([
   ['application/json', '"\xfc"', 400, 'not valid UTF-8'],
   ['charset', '"\xfc"', 400, 'not valid UTF-8'],
   ['application/json; charset=utf-8', '"\xfc"', 400, 'not valid utf-8'],
-  ['application/json; charset=latin1', '\xef\xbb\xbf"\xfc"', 400, 'not valid UTF-8'],
-  ['application/json', '"\0\0\xd8"\0', 400, 'not valid UTF-16LE'],
-  // A real U+FFFD does not excuse an invalid character.
-  ['application/json', '"\0\xfd\xff\0\xd8"\0', 400, 'not valid UTF-16LE'],
-  ['application/json', '"\0\0\0\xfd\xff\0\0\0\xd8\0\0', 400, 'not valid UTF-32LE'],
-  ['application/json', '"\0\0\0\0\0\x11\0\0\xdc\0\0', 400, 'not valid UTF-32LE'],
+  ['application/json; charset=latin1', '\xef\xbb\xbf"\xfc"', 400, 'not valid utf-8'],
+  ['application/json', '\xff\xfe"\0\0\xd8"\0', 400, 'not valid utf-16le'],
   ['application/json; charset=Shift_JIS', '"\x93', 400, 'not valid Shift_JIS'],
   ['application/json; charset=cp437', '"\x81"', 415, '"cp437" is not supported'],
 ])('A body of type %s with %j is rejected with the encoding named', (type, sent, status, cause) => {
@@ -43,4 +39,16 @@ test.each([
     status,
     message: expect.stringContaining(cause),
   })
+})
+
+test.each(UNSUPPORTED_FORMS)('JSON in %s is rejected with the remedy', (_name, save) => {
+  expect(jsonAsUtf8(save('["a"]'))).toMatchObject({
+    status: 400,
+    message: expect.stringContaining('send UTF-8'),
+  })
+})
+
+test('UTF-16 without a BOM is decoded by its charset', () => {
+  const body = Buffer.from('["a"]', 'utf16le')
+  expect(jsonAsUtf8(body, 'application/json; charset=utf-16le')).toEqual(Buffer.from('["a"]'))
 })
