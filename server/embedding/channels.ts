@@ -4,7 +4,8 @@ import { familiesOf, type Family } from '../library/channels/family.ts'
 import { historyRules } from '../library/channels/rules.ts'
 import { toByteString } from '../base/byte-string.ts'
 import { RespcastError } from '../base/errors.ts'
-import type { Sources } from '../config/load.ts'
+import { overridden, type LoadedConfig, type Sources } from '../config/load.ts'
+import { optionStatements } from '../config/options.ts'
 import { SAME_ORIGIN } from '../config/origins.ts'
 import type { Settings } from '../config/settings.ts'
 import { Defaults } from '../config/starter/defaults.ts'
@@ -20,6 +21,15 @@ export function generatedSecretOf(config: Settings): string | undefined {
   return config.source('jwt-secret').where === FROM_CHANNELS ? config.text('jwt-secret') : undefined
 }
 
+/** Puts the secret of an earlier start in place of the generated one. */
+export function withSecret(loaded: LoadedConfig, secret: string): LoadedConfig {
+  const statements = optionStatements({ 'jwt-secret': secret })
+  return overridden(
+    loaded,
+    statements.map((each) => ({ ...each, where: FROM_CHANNELS })),
+  )
+}
+
 /** @throws RespcastError `ERR_CONFIG` */
 export function declaredIn({ channels }: EmbedOptions): readonly Family[] | undefined {
   try {
@@ -30,9 +40,10 @@ export function declaredIn({ channels }: EmbedOptions): readonly Family[] | unde
 }
 
 /** The directives for one process on a public interface, where the application's own leave them open. */
-export function channelDefaults(options: EmbedOptions, secret = newSecret()): Sources['defaults'] {
+export function channelDefaults(options: EmbedOptions): Sources['defaults'] {
   const families = declaredIn(options)
   if (!families) return undefined
+  const secret = newSecret()
   return (given, env, onMistake) => {
     const defaults = new Defaults(given, env, onMistake, 'option', FROM_CHANNELS)
     defaults.set({ port: '0', 'ws-allowed-origins': SAME_ORIGIN })

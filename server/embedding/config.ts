@@ -1,7 +1,7 @@
 import { Server as TlsServer } from 'node:tls'
 import type { FastifyInstance } from 'fastify'
 import { RespcastError } from '../base/errors.ts'
-import { loadSources, type LoadedConfig } from '../config/load.ts'
+import { loadSources, overridden, type LoadedConfig } from '../config/load.ts'
 import { optionStatements } from '../config/options.ts'
 import type { Statement } from '../config/parse.ts'
 import { checkRoutes } from '../config/routes.ts'
@@ -12,6 +12,8 @@ import { ROUTE_NAMES } from '../http/route-names.ts'
 import { channelDefaults } from './channels.ts'
 import { operatorDefaults } from './operators.ts'
 import type { EmbedOptions } from './options.ts'
+
+type Directives = Readonly<Record<string, string>>
 
 /** What the option `testing` overrides, besides the upstream. */
 const TESTING = {
@@ -33,11 +35,10 @@ const JOB = {
   'upstream-create-namespace': 'no',
 }
 
-/** Reads the options, and rejects what an embedded server cannot do. @throws RespcastError `ERR_CONFIG` */
-export function checkedConfigOf(options: EmbedOptions, app: FastifyInstance): Config {
+/** Rejects what an embedded server cannot do. @throws RespcastError `ERR_CONFIG` */
+export function checkEmbeddable(config: Config, options: EmbedOptions, app: FastifyInstance): void {
   const { routes = ROUTE_NAMES } = options
   checkOptionKinds(options)
-  const config = configOf(options)
   if (asksForWorkers(config)) {
     throw new RespcastError(
       'ERR_CONFIG',
@@ -46,7 +47,6 @@ export function checkedConfigOf(options: EmbedOptions, app: FastifyInstance): Co
   }
   checkRoutes(config, routes)
   checkHttpTls(config, app)
-  return config
 }
 
 /** Checks the options that are not directives. @throws RespcastError `ERR_CONFIG` */
@@ -85,19 +85,19 @@ export function hasRedisPort(config: Settings): boolean {
   return hasPort || config.integer('tls-port') > 0 || config.text('unixsocket') !== ''
 }
 
-/**
- * @param implied Directives that describe the application's listener. They override the options.
- * @param secret The JWT secret for declared channels, if none is configured. Default: a new one.
- */
-export function loadedConfigOf(
-  options: EmbedOptions,
-  implied: Readonly<Record<string, string>> = {},
-  secret?: string,
-): LoadedConfig {
-  const ofListener = optionStatements({ ...(options.testing && TESTING), ...implied }).map(
-    (statement): Statement => ({ ...statement, where: "the application's listener" }),
-  )
-  const ofChannels = channelDefaults(options, secret)
+function statementsOf(implied: Directives): Statement[] {
+  return optionStatements(implied).map((each) => ({ ...each, where: "the application's listener" }))
+}
+
+/** Overrides directives with those that describe the application's listener. */
+export function implying(loaded: LoadedConfig, implied: Directives): LoadedConfig {
+  return overridden(loaded, statementsOf(implied))
+}
+
+/** Reads the file, the environment and the options. @param implied They override the options. */
+export function loadedConfigOf(options: EmbedOptions, implied: Directives = {}): LoadedConfig {
+  const ofListener = statementsOf({ ...(options.testing && TESTING), ...implied })
+  const ofChannels = channelDefaults(options)
   const loaded = loadSources({
     file: options.file,
     fileWhere: 'option file',
@@ -112,7 +112,7 @@ export function loadedConfigOf(
   const settings = new Map([...loaded.settings, ...standalone])
   if (new Settings(settings, loaded.cwd).integer('http-port') !== 0) return { ...loaded, settings }
   // `http-port 0` turns off the checks for public listeners, but not the application's listener.
-  return loadedConfigOf(options, { ...implied, 'http-port': '8080' }, secret)
+  return implying({ ...loaded, settings }, { 'http-port': '8080' })
 }
 
 /** Rejects TLS settings that the application's listener does not fulfill. */

@@ -3,17 +3,17 @@ import { withChannels } from '../library/channels/payloads.ts'
 import { throttled } from '../library/throttled.ts'
 import { savesHistory } from '../config/files.ts'
 import { mountableRoutes } from '../config/routes.ts'
-import type { Config } from '../config/store.ts'
+import type { LoadedConfig } from '../config/load.ts'
+import { Config } from '../config/store.ts'
 import { logValueWarnings } from '../config/warnings/value-warnings.ts'
-import { RespcastError } from '../base/errors.ts'
 import { shown, type LineLog, type Logger } from '../base/log.ts'
 import { Gateway } from '../gateway.ts'
 import { ROUTE_NAMES } from '../http/route-names.ts'
-import { declaredIn, generatedSecretOf } from './channels.ts'
-import { checkedConfigOf, configOf, hasRedisPort, jobConfigOf, loadedConfigOf } from './config.ts'
+import { declaredIn, generatedSecretOf, withSecret } from './channels.ts'
+import { checkEmbeddable, hasRedisPort, jobConfigOf, loadedConfigOf } from './config.ts'
 import { handleOf, lossReportOf } from './create-handle.ts'
 import { storedSecret, storeSecret } from './generated-secret.ts'
-import { publicAddressOf, rejectPublicListener } from './host/listener.ts'
+import { exposureOf, holdToLoopback } from './exposure.ts'
 import { problemLogOf, visibleLogOf } from './host/log.ts'
 import { HostRequests } from './host/requests.ts'
 import type { EmbedOptions } from './options.ts'
@@ -34,6 +34,7 @@ interface Mounted {
 }
 
 interface Parts {
+  readonly loaded: LoadedConfig
   readonly config: Config
   readonly log: Logger
   /** Takes what the application has to see, also without the option `log`. */
@@ -50,15 +51,30 @@ export async function mount(
   app: FastifyInstance,
   options: EmbedOptions,
   slowClose: string,
+  loaded = loadedConfigOf(options),
 ): Promise<Mounted> {
   const { prefix, routes = ROUTE_NAMES, signals = true, testing } = options
-  const config = checkedConfigOf(options, app)
+  const config = new Config(loaded)
+  checkEmbeddable(config, options, app)
   const log = options.log ?? problemLogOf(app, config)
   const visibleLog = options.log ?? visibleLogOf(app)
   logValueWarnings(config, visibleLog, [routes], declaredIn(options))
   const state = testing ? noStateFiles(log) : stateFilesOf(config, log)
-  const parts = { config, log, visibleLog, state }
-  const gateway = gatewayFor(app, parts, options, () => starter.stop())
+  const parts = { loaded, config, log, visibleLog, state }
+  const { config: running, unsafe } = exposureOf(loaded)
+  const gateway = new Gateway({
+    config: running,
+    log,
+    state,
+    anyPort: Boolean(options.anyPort) && !testing,
+    withoutHttp: true,
+    families: declaredIn(options),
+  })
+  if (unsafe)
+    holdToLoopback(app, unsafe, (error) => {
+      options.log?.error(error.message)
+      return starter.stop()
+    })
   if (options.log === undefined) {
     gateway.core.hooks.logTo(visibleLogOf(app))
     gateway.core.snapshot.log = visibleLogOf(app)
@@ -101,7 +117,7 @@ function decorate(
     gateway,
     methods,
     log: visibleLog,
-    start: () => startWithState(gateway, parts, options),
+    start: () => startWithState(gateway, parts),
     job: config.text('upstream') === '' ? undefined : jobGatewayOf(parts, options),
   })
   const report = throttled((text, cause) => {
@@ -122,8 +138,7 @@ function decorate(
 
 async function startWithState(
   gateway: Gateway,
-  { config, log, visibleLog, state }: Parts,
-  options: EmbedOptions,
+  { loaded, config, log, visibleLog, state }: Parts,
 ): Promise<void> {
   await state.claim()
   const tokenLog = state.statePath(config.path('token-log-file'))
@@ -131,7 +146,7 @@ async function startWithState(
   // Before the start, which creates the token log.
   const stored = generated && storedSecret(tokenLog, log)
   await gateway.start()
-  if (stored) gateway.core.config.reload(loadedConfigOf(options, {}, stored))
+  if (stored) gateway.core.config.reload(withSecret(loaded, stored))
   else if (generated) storeSecret(tokenLog, generated, log)
   await keepAdminOpen(gateway, visibleLog)
 }
@@ -145,45 +160,4 @@ function jobGatewayOf({ log, visibleLog }: Parts, options: EmbedOptions): JobGat
     const methods = handleOf(gateway.core, gateway.tracing, visibleLog, declaredIn(options))
     return { gateway, methods }
   })
-}
-
-/**
- * Creates the gateway. Without `http-bind`, the application's address is unknown until it listens. A configuration that is safe
- * on a public interface runs anywhere, with the public limits. Any other runs as a loopback configuration, and holds the
- * application to loopback.
- */
-function gatewayFor(
-  app: FastifyInstance,
-  { config, log, state }: Parts,
-  options: EmbedOptions,
-  stop: () => Promise<void>,
-): Gateway {
-  const anyPort = Boolean(options.anyPort) && !options.testing
-  const parts = { log, state, anyPort, withoutHttp: true, families: declaredIn(options) }
-  if (config.source('http-bind').kind !== 'default') return new Gateway({ ...parts, config })
-  try {
-    return new Gateway({
-      ...parts,
-      config: configOf(options, { 'http-bind': '*' }, generatedSecretOf(config)),
-    })
-  } catch (unsafe) {
-    if (!(unsafe instanceof RespcastError)) throw unsafe
-    // This throws too if the error does not depend on the address.
-    const gateway = new Gateway({ ...parts, config })
-    const current = publicAddressOf(app.server)
-    if (current !== undefined) throw publicListenerError(current, unsafe)
-    const endCheck = rejectPublicListener(app.server, async (address) => {
-      const error = publicListenerError(address, unsafe)
-      options.log?.error(error.message)
-      await stop()
-      return error
-    })
-    app.addHook('onClose', async () => endCheck())
-    return gateway
-  }
-}
-
-function publicListenerError(address: string, cause: RespcastError): RespcastError {
-  const problem = `the application listens on ${address}, a public interface, and the configuration is only safe on loopback (host 127.0.0.1)`
-  return new RespcastError(cause.code, `${problem}: ${cause.message}`, { cause })
 }

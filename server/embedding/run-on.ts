@@ -3,13 +3,14 @@
 import type { Server } from 'node:http'
 import { sleep } from '../base/clock.ts'
 import { RespcastError } from '../base/errors.ts'
+import { Config } from '../config/store.ts'
 import type { Gateway } from '../gateway.ts'
 import type { RespcastMethods } from './handle.ts'
 import { visibleLogOf } from './host/log.ts'
 import { replaceViteInstance } from './host/vite.ts'
 import { borrow } from './borrow.ts'
 import { closeWithServer, outliveServer, type Stop } from './close.ts'
-import { configOf } from './config.ts'
+import { loadedConfigOf } from './config.ts'
 import { divertRequests } from './divert.ts'
 import { mount } from './mount.ts'
 import type { AttachOptions } from './options.ts'
@@ -43,7 +44,8 @@ export interface Running {
 
 /** Mounts Respcast on a server, before or after it listens. @throws RespcastError The server is then left as it was. */
 export async function runOn(server: Server, options: AttachOptions): Promise<Running> {
-  const config = configOf(options)
+  const loaded = loadedConfigOf(options)
+  const config = new Config(loaded)
   const app = borrow(server, config, options)
   const log = options.log ?? visibleLogOf(app)
   divertRequests(app)
@@ -67,6 +69,7 @@ export async function runOn(server: Server, options: AttachOptions): Promise<Run
       app,
       { ...options, prefix },
       SLOW_CLOSE,
+      loaded,
     )
     const onListening = (): void => {
       starter.noteServer()

@@ -1,9 +1,6 @@
-import { createAcl } from '../../acl/create.ts'
 import { definedUsers, readUsers } from '../../acl/startup.ts'
-import { systemClock } from '../../base/clock.ts'
+import { trialAcl } from '../../assembly/trial-acl.ts'
 import { RespcastError } from '../../base/errors.ts'
-import { silentLog } from '../../base/log.ts'
-import { Scheduler } from '../../base/scheduler.ts'
 import { ALL_COMMANDS } from '../../command/commands.ts'
 import { CommandTable } from '../../command/table.ts'
 import { findDirective, nearestName, type DirectiveName } from '../../config/directives.ts'
@@ -16,7 +13,6 @@ import { checkRoutes, listenerRouters } from '../../config/routes.ts'
 import { Config } from '../../config/store.ts'
 import { addValidators } from '../../config/validators.ts'
 import { checkTls } from '../../gateway.ts'
-import { validateRolePattern } from '../../token/grant/placeholders.ts'
 import { configuredIssuers } from '../../token/verify/configured-issuers.ts'
 import { TrustedIssuers } from '../../token/verify/trusted-issuers.ts'
 import { addUpstreamValidators, checkUpstreamFiles } from '../../upstream/settings.ts'
@@ -101,18 +97,8 @@ function findMistakes(original: Config): RespcastError[] {
 
 /** The checks of users and issuers, in the order in which they have to run. */
 function accessChecks(config: Config): (() => void)[] {
-  const clock = systemClock
-  const table = new CommandTable(ALL_COMMANDS, [])
-  const host = {
-    config,
-    clock,
-    table,
-    log: silentLog(),
-    scheduler: new Scheduler(clock, () => {}),
-    worker: undefined,
-  }
-  const acl = createAcl(host, validateRolePattern)
-  const { users } = acl
+  const acl = trialAcl(config)
+  const { clock, table, users } = acl
   let hasUsers = false
   const issuers = new TrustedIssuers([], {
     clock,
@@ -123,7 +109,7 @@ function accessChecks(config: Config): (() => void)[] {
   return [
     ...config.lines('user').map((line) => () => void definedUsers([line], { table, users })),
     () => {
-      readUsers({ ...host, ...acl })
+      readUsers(acl)
       hasUsers = true
     },
     () => issuers.discard(issuers.prepare(configuredIssuers(config))),
