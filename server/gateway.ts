@@ -1,5 +1,5 @@
 import type { FastifyInstance } from 'fastify'
-import type { Family } from './library/channels/family.ts'
+import type { Template } from './library/channels/template.ts'
 import { bindAddress, hostAndPort, isLoopback, leavesLoopback } from './base/addresses.ts'
 import { atEndOfTurn, systemClock, type Clock } from './base/clock.ts'
 import { TLS_DIRECTIVES, tlsListeners, type AuthDirective } from './config/listeners.ts'
@@ -43,7 +43,7 @@ interface GatewayParts {
   readonly anyPort?: boolean
   /** The application has the public listener, and calls `openAdmin`. */
   readonly withoutHttp?: boolean
-  readonly families?: readonly Family[] | undefined
+  readonly templates?: readonly Template[] | undefined
   /** Sockets that listen already, and take the place of those that directives name. */
   readonly sockets?: InheritedSockets | undefined
   /** The limit of open files; the default asks the system. */
@@ -125,7 +125,7 @@ export class Gateway {
     const lowered = openFiles === undefined ? undefined : fitOpenFiles(config, openFiles)
     if (lowered !== undefined && (parts.worker?.index ?? 0) === 0) log.warn(lowered)
     this.core = createCore({
-      families: parts.families,
+      templates: parts.templates,
       config,
       log,
       clock: this.#clock,

@@ -1,5 +1,5 @@
 import { withParts } from '../library/batching/parts.ts'
-import type { Family } from '../library/channels/family.ts'
+import type { Template } from '../library/channels/template.ts'
 import { badSetting } from '../library/checks.ts'
 import { consumeMethod } from '../library/consume.ts'
 import { hookMethod } from '../library/hook.ts'
@@ -33,7 +33,7 @@ export interface MethodsHost extends InProcessHost {
 export function backendOf(
   host: MethodsHost,
   log: LineLog,
-  families?: readonly Family[],
+  templates?: readonly Template[],
 ): Omit<Backend, 'emit'> {
   const clock = new IssueClock(() => host.clock.wallMs())
   const operations = methodsOf(withParts(invokeInProcess(host)), () => clock.cutoffMs())
@@ -45,7 +45,7 @@ export function backendOf(
     token: issuer.token,
     tokenRoute: tokenRouteMethod({
       issuer,
-      families,
+      templates,
       warn: (text, cause) => (cause === undefined ? log.warn({}, text) : warn(text)(cause)),
     }),
     snapshot: snapshotMethod(operations.position, warn('a snapshot has no position')),

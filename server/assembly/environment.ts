@@ -1,4 +1,4 @@
-import type { Family } from '../library/channels/family.ts'
+import type { Template } from '../library/channels/template.ts'
 import type { Clock } from '../base/clock.ts'
 import { PeerLog, setLogLevel, type Logger } from '../base/log.ts'
 import { Scheduler } from '../base/scheduler.ts'
@@ -51,7 +51,7 @@ export interface CoreParts {
   /** It serves only the calls of its own process, and leaves the fleet's users as they are. */
   readonly isJob?: boolean | undefined
   /** The declared channels of an embedding application. */
-  readonly families?: readonly Family[] | undefined
+  readonly templates?: readonly Template[] | undefined
 }
 
 export type Environment = ReturnType<typeof createEnvironment>
@@ -80,7 +80,7 @@ export function createEnvironment(parts: CoreParts) {
     log,
     random,
     worker,
-    families: parts.families,
+    templates: parts.templates,
     isJob: parts.isJob ?? false,
     counters: new Counters(),
     ...state,

@@ -1,6 +1,6 @@
 // The configuration that the option `channels` stands for.
 
-import { familiesOf, type Family } from '../library/channels/family.ts'
+import { templatesOf, type Template } from '../library/channels/template.ts'
 import { historyRules } from '../library/channels/rules.ts'
 import { toByteString } from '../base/byte-string.ts'
 import { RespcastError } from '../base/errors.ts'
@@ -31,9 +31,9 @@ export function withSecret(loaded: LoadedConfig, secret: string): LoadedConfig {
 }
 
 /** @throws RespcastError `ERR_CONFIG` */
-export function declaredIn({ channels }: EmbedOptions): readonly Family[] | undefined {
+export function declaredIn({ channels }: EmbedOptions): readonly Template[] | undefined {
   try {
-    return channels === undefined ? undefined : familiesOf(channels)
+    return channels === undefined ? undefined : templatesOf(channels)
   } catch (error) {
     throw new RespcastError('ERR_CONFIG', (error as Error).message)
   }
@@ -41,8 +41,8 @@ export function declaredIn({ channels }: EmbedOptions): readonly Family[] | unde
 
 /** The directives for one process on a public interface, where the application's own leave them open. */
 export function channelDefaults(options: EmbedOptions): Sources['defaults'] {
-  const families = declaredIn(options)
-  if (!families) return undefined
+  const templates = declaredIn(options)
+  if (!templates) return undefined
   const secret = newSecret()
   return (given, env, onMistake) => {
     const defaults = new Defaults(given, env, onMistake, 'option', FROM_CHANNELS)
@@ -60,9 +60,9 @@ export function channelDefaults(options: EmbedOptions): Sources['defaults'] {
         )
       }
     }
-    const presence = families.flatMap((each) => (each.presence ? [[each.glob]] : []))
+    const presence = templates.flatMap((each) => (each.presence ? [[each.glob]] : []))
     for (const [name, rules] of [
-      ['history', [...historyRules(families).values()]],
+      ['history', [...historyRules(templates).values()]],
       ['presence', presence],
     ] as const) {
       const earlier = given.lines(name).map(([glob = '']) => glob)

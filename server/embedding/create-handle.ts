@@ -1,4 +1,4 @@
-import type { Family } from '../library/channels/family.ts'
+import type { Template } from '../library/channels/template.ts'
 import { emitMethod } from '../library/emit.ts'
 import { backendOf } from '../api/methods.ts'
 import { toByteString } from '../base/byte-string.ts'
@@ -15,10 +15,10 @@ export function handleOf(
   core: HttpHost,
   tracing: Tracing | undefined,
   log: LineLog,
-  families: readonly Family[] | undefined,
+  templates: readonly Template[] | undefined,
 ): RespcastMethods {
   const patterns: string[] = []
-  const operations = backendOf(core, log, families)
+  const operations = backendOf(core, log, templates)
   const peerLog = new PeerLog(log, core.clock)
   const report = lossReportOf(core, log)
   const direct = publishMethods(core, operations, tracing, peerLog)
@@ -30,7 +30,7 @@ export function handleOf(
     onPublish: (pattern, hook) => {
       checkOnPublish(pattern, hook)
       const lines = rulesOf(core.config, 'publish-hook')
-      const warning = checkHookPattern(pattern, patterns, families, lines)
+      const warning = checkHookPattern(pattern, patterns, templates, lines)
       patterns.push(pattern)
       if (warning !== undefined) log.warn({ hook: pattern }, warning)
       core.hooks.add(toByteString(pattern), IN_APPLICATION, hook)

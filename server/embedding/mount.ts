@@ -68,7 +68,7 @@ export async function mount(
     state,
     anyPort: Boolean(options.anyPort) && !testing,
     withoutHttp: true,
-    families: declaredIn(options),
+    templates: declaredIn(options),
   })
   if (unsafe)
     holdToLoopback(app, unsafe, (error) => {
@@ -111,8 +111,8 @@ function decorate(
   options: EmbedOptions,
 ): Starter {
   const { config, visibleLog } = parts
-  const families = declaredIn(options)
-  const methods = handleOf(gateway.core, gateway.tracing, visibleLog, families)
+  const templates = declaredIn(options)
+  const methods = handleOf(gateway.core, gateway.tracing, visibleLog, templates)
   const starter = new Starter({
     gateway,
     methods,
@@ -131,7 +131,7 @@ function decorate(
   }
   const reportLoss = lossReportOf(gateway.core, visibleLog)
   // The application states the type: see `Register`.
-  const typed = families ? withChannels(deferred, families, reportLoss) : deferred
+  const typed = templates ? withChannels(deferred, templates, reportLoss) : deferred
   app.decorate('respcast', typed as typeof deferred)
   return starter
 }

@@ -1,5 +1,5 @@
 import { inspect } from 'node:util'
-import type { Family } from '../library/channels/family.ts'
+import type { Template } from '../library/channels/template.ts'
 import { SchemaTimeError } from '../library/channels/schema-time.ts'
 import { validating } from '../library/channels/validating.ts'
 import { HookHealth, UNPROCESSABLE, type HookCall } from '../../shared/protocol/hook/health.ts'
@@ -23,7 +23,7 @@ export interface HookParts {
   readonly clock: Clock
   peerLog: PeerLog
   /** The declared channels, whose schemas come before every hook. */
-  readonly families: readonly Family[] | undefined
+  readonly templates: readonly Template[] | undefined
   /** May change. */
   readonly limits: CallLimits & { readonly timeoutMs: number; readonly hidesUserData: boolean }
 }
@@ -62,8 +62,8 @@ export class Hook {
     this.#parts = parts
     this.#handler = handler
     this.pattern = pattern
-    const templates = (parts.families ?? []).map(({ template }) => toByteString(template))
-    this.matches = hookMatcher(pattern, templates)
+    const texts = (parts.templates ?? []).map(({ text }) => toByteString(text))
+    this.matches = hookMatcher(pattern, texts)
     this.target = target
     this.calls = new CallQueue(parts.limits)
   }
@@ -123,7 +123,7 @@ export class Hook {
   }
 
   async #call({ user, key, id, message, payer }: HookRequest): Promise<Verdict> {
-    const { clock, families, limits } = this.#parts
+    const { clock, templates, limits } = this.#parts
     const { timeoutMs } = limits
     const abort = new AbortController()
     const startMs = clock.monotonicMs()
@@ -136,7 +136,7 @@ export class Hook {
         // An endpoint may run the schema itself, and must not transform its output again.
         return this.#handler(isFunction ? valid : sent)
       }
-      return (families ? validating(families, handler, payer) : handler)(sent)
+      return (templates ? validating(templates, handler, payer) : handler)(sent)
     }
     let hasAnswered = false
     let giveUp: (error: Error) => void

@@ -1,4 +1,4 @@
-import type { Family } from '../library/channels/family.ts'
+import type { Template } from '../library/channels/template.ts'
 import { fromByteString, toByteString } from '../base/byte-string.ts'
 import type { Clock } from '../base/clock.ts'
 import { PeerLog, type LineLog } from '../base/log.ts'
@@ -14,7 +14,7 @@ interface HooksParts {
   readonly clock: Clock
   readonly config: Config
   readonly peerLog: PeerLog
-  readonly families?: readonly Family[] | undefined
+  readonly templates?: readonly Template[] | undefined
 }
 
 /** The publish hooks of a server: those of `publish-hook`, then those of `app.respcast.onPublish`. */
@@ -32,7 +32,7 @@ export class PublishHooks {
   #fallbacks = 0
 
   /** @throws RespcastError `ERR_CONFIG` if the secret is missing or invalid. */
-  constructor({ clock, config, families, peerLog }: HooksParts) {
+  constructor({ clock, config, templates, peerLog }: HooksParts) {
     const limits = config.cached((now) => ({
       timeoutMs: now.integer('publish-hook-timeout'),
       maxCalls: now.integer('publish-hook-max-calls'),
@@ -40,7 +40,7 @@ export class PublishHooks {
       maxWaiting: now.integer('publish-hook-max-waiting'),
       hidesUserData: now.boolean('hide-user-data-from-log'),
     }))
-    this.#parts = { clock, families, peerLog, limits }
+    this.#parts = { clock, templates, peerLog, limits }
     this.keys = readHookKeys(config)
     config.onReload(['publish-hook-secret-file'], readHookKeys, (next) => (this.keys = next))
     for (const { pattern, url } of hookLinesOf(config)) {
@@ -48,7 +48,7 @@ export class PublishHooks {
       this.#endpoints.push(endpoint)
       this.add(pattern, url.origin + url.pathname, (message) => endpoint.ask(message))
     }
-    for (const { glob, schema } of families ?? []) {
+    for (const { glob, schema } of templates ?? []) {
       if (!schema) continue
       this.#all.push(new Hook(this.#parts, toByteString(glob), IN_APPLICATION, () => undefined))
       this.#fallbacks++

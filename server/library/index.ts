@@ -2,7 +2,7 @@
 
 import { methodsOf, type OperationMethods } from '../../shared/operations/methods.ts'
 import { withParts } from './batching/parts.ts'
-import { familiesOf } from './channels/family.ts'
+import { templatesOf } from './channels/template.ts'
 import { withChannels } from './channels/payloads.ts'
 import { checkSetupOnce } from './channels/setup-check.ts'
 import type { AnyChannels, WithChannels } from './channels/types.ts'
@@ -90,11 +90,11 @@ export function createBackend<Of extends AnyChannels>(
 export function createBackend(options?: BackendOptions): Backend
 export function createBackend(options: BackendOptions & { channels?: unknown } = {}): object {
   checkSettings(options)
-  const families = options.channels === undefined ? undefined : familiesOf(options.channels)
+  const templates = options.channels === undefined ? undefined : templatesOf(options.channels)
   const warn = (text: string, detail?: unknown): void =>
     console.warn(...(detail === undefined ? [`respcast: ${text}`] : [`respcast: ${text}:`, detail]))
   const report = (error: unknown): void => warn('a message was not published', error)
-  const used = (): void => families && checkSetupOnce(families, backend, warn)
+  const used = (): void => templates && checkSetupOnce(templates, backend, warn)
   const methodsWith = (changes?: Partial<Connection>): OperationMethods => {
     let transport: Transport | undefined
     return methodsOf(
@@ -122,7 +122,7 @@ export function createBackend(options: BackendOptions & { channels?: unknown } =
     ...methods,
     emit: emitMethod(publishEvent, report),
     token: issuer.token,
-    tokenRoute: tokenRouteMethod({ issuer, warn, families }),
+    tokenRoute: tokenRouteMethod({ issuer, warn, templates }),
     snapshot: snapshotMethod(methods.position, ({ code, message }) =>
       console.warn(`respcast: a snapshot has no position after ${code} ${message}`),
     ),
@@ -136,5 +136,5 @@ export function createBackend(options: BackendOptions & { channels?: unknown } =
         console.warn(`respcast: consume will retry after ${code} ${message}`),
     }),
   }
-  return families ? withChannels(backend, families, report, publishEvent) : backend
+  return templates ? withChannels(backend, templates, report, publishEvent) : backend
 }

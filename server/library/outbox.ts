@@ -18,7 +18,7 @@ import {
 } from '../../shared/operations/outbox.ts'
 import type { Flat } from '../../shared/operations/schema.ts'
 import type { Eventually } from './channels/encode.ts'
-import { familiesOf, type Family } from './channels/family.ts'
+import { templatesOf, type Template } from './channels/template.ts'
 import { eventPayloads, payloadOf } from './channels/payloads.ts'
 import type { AnyChannels, TypedPublishers } from './channels/types.ts'
 import { badSetting, checkOptions } from './checks.ts'
@@ -90,7 +90,7 @@ export function createOutbox(
   checkOptions(options, { channels: 'checked at use', write: 'a function' }, badSetting)
   const { channels, write } = options
   if (write === undefined) throw badSetting('write', 'is required')
-  const calls = callsOf(channels === undefined ? undefined : familiesOf(channels))
+  const calls = callsOf(channels === undefined ? undefined : templatesOf(channels))
   return {
     in(transaction) {
       const methods = Object.entries(calls).map(([name, callOf]) => {
@@ -126,7 +126,7 @@ function written(query: PromiseLike<unknown> | undefined): Promise<void> {
 }
 
 function callsOf(
-  families: readonly Family[] | undefined,
+  templates: readonly Template[] | undefined,
 ): Record<keyof OutboxMethods, (...args: unknown[]) => Call> {
   const revocation =
     (name: RevocationName) =>
@@ -134,14 +134,14 @@ function callsOf(
   return {
     publish(channel, data, options) {
       if (options !== undefined) throw badArgument('options', 'are not available in the outbox')
-      const payload = families ? atOnce(payloadOf(families, channel, data)) : data
+      const payload = templates ? atOnce(payloadOf(templates, channel, data)) : data
       return ['publish', { channel, payload }]
     },
     emit(given, event, data, options = {}) {
       checkOptions(options as EventOptions, { except: 'checked at use' })
       const { channels, message } = eventFor(given, event as string, data, options as EventOptions)
-      const payloads = families
-        ? atOnce(eventPayloads(families, channels, message))
+      const payloads = templates
+        ? atOnce(eventPayloads(templates, channels, message))
         : encodeUndeclared(channels, message)
       const messages = channels.map((channel, at) => ({ channel, payload: payloads[at] }))
       return ['publish', { messages }]

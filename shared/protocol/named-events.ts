@@ -14,7 +14,7 @@ export interface NamedEvent<Name extends string = string, Data = unknown> {
   readonly id?: string | undefined
 }
 
-/** Marks the events of a family whose messages have no verified sender. A well-known symbol is the same in both packages. */
+/** Marks the events of a template whose messages have no verified sender. A well-known symbol is the same in both packages. */
 export interface Anonymous {
   readonly [Symbol.toStringTag]?: 'AnonymousEvent'
 }

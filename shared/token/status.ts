@@ -30,9 +30,9 @@ export interface TokenStatus {
   readonly retry?: string
   /** Only this many of the names, from the start of the request, fit into the token. */
   readonly limit?: number
-  /** The granted families without history, such as `job:*`, separated by spaces. It saves the client a command for each name. */
+  /** The granted templates without history, such as `job:*`, separated by spaces. It saves the client a command for each name. */
   readonly plain?: string | undefined
-  /** The families that carry bytes, in the same form. The client does not decode their messages. */
+  /** The templates that carry bytes, in the same form. The client does not decode their messages. */
   readonly bytes?: string | undefined
   /** Names the route, if it can extend this token. */
   readonly extend?: string

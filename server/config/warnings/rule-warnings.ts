@@ -1,5 +1,5 @@
 import { hasInvisible } from '../../../shared/base/words.ts'
-import { isParameter, sampleOf, type Family } from '../../library/channels/family.ts'
+import { isParameter, sampleOf, type Template } from '../../library/channels/template.ts'
 import { needsSender } from '../../library/channels/rules.ts'
 import { hasLoneSurrogate, LONE_SURROGATE } from '../../../shared/base/bytes.ts'
 import { compileGlob, sampleOfGlob } from '../../../shared/base/glob.ts'
@@ -29,29 +29,32 @@ const SHADOW_REMEDIES = {
 } as const
 
 /** Lists the channel globs that match nothing useful, and the `history`, `presence` and `publish-hook` lines that can never apply. */
-export function ruleWarnings(settings: Settings, families: readonly Family[] = []): ValueWarning[] {
+export function ruleWarnings(
+  settings: Settings,
+  templates: readonly Template[] = [],
+): ValueWarning[] {
   const ofRules = (['history', 'presence', 'publish-hook'] as const).flatMap((directive) =>
     rulesOf(settings, directive).flatMap((rule, at, rules) => {
       const earlier = rules.slice(0, at)
       const text =
         directive === 'publish-hook'
-          ? (deadHook(rule, earlier, families) ?? doubtfulHook(rule, families, 'line'))
+          ? (deadHook(rule, earlier, templates) ?? doubtfulHook(rule, templates, 'line'))
           : (globProblem(rule, 'rule') ?? shadowProblem(rule, earlier, SHADOW_REMEDIES[directive]))
       return text === undefined ? [] : { directive, text }
     }),
   )
-  return [...ofRules, ...senderWarnings(settings, families), ...userWarnings(settings)]
+  return [...ofRules, ...senderWarnings(settings, templates), ...userWarnings(settings)]
 }
 
 /** The application's own `history` lines come before the declared ones, and record no sender by default. */
-function senderWarnings(settings: Settings, families: readonly Family[]): ValueWarning[] {
-  return families.filter(needsSender).flatMap((family) => {
+function senderWarnings(settings: Settings, templates: readonly Template[]): ValueWarning[] {
+  return templates.filter(needsSender).flatMap((template) => {
     const rules = rulesOf(settings, 'history')
-    const channel = toByteString(sampleOf(family))
+    const channel = toByteString(sampleOf(template))
     const at = rules.findIndex(({ glob }) => compileGlob(glob).matches(channel))
     const rule = readHistoryRule(settings.lines('history')[at] ?? [])
     if (typeof rule === 'string' || rule.hasSender) return []
-    const text = `${rules[at]?.label} replaces the declared history of ${quoted(toByteString(family.template))}, so pages' messages there have no subject. Set sender yes in that rule, or declare sender: false.`
+    const text = `${rules[at]?.label} replaces the declared history of ${quoted(toByteString(template.text))}, so pages' messages there have no subject. Set sender yes in that rule, or declare sender: false.`
     return { directive: 'history', text }
   })
 }
@@ -67,7 +70,7 @@ function senderWarnings(settings: Settings, families: readonly Family[]): ValueW
 export function checkHookPattern(
   pattern: string,
   earlier: readonly string[],
-  families: readonly Family[] = [],
+  templates: readonly Template[] = [],
   lines: readonly Rule[] = [],
 ): string | undefined {
   const ruleOf = (text: string): Rule => {
@@ -77,23 +80,23 @@ export function checkHookPattern(
   const rule = ruleOf(pattern)
   const problem = hasLoneSurrogate(pattern)
     ? `${rule.label} ${LONE_SURROGATE}.`
-    : deadHook(rule, [...lines, ...earlier.map(ruleOf)], families)
+    : deadHook(rule, [...lines, ...earlier.map(ruleOf)], templates)
   if (problem !== undefined) throw new RespcastError('ERR_CONFIG', problem)
-  return doubtfulHook(rule, families, 'call')
+  return doubtfulHook(rule, templates, 'call')
 }
 
 /** Says why a hook never gets the messages that it is meant for. It must not guess: `onPublish` throws it. */
 function deadHook(
   rule: Rule,
   earlier: readonly Rule[],
-  families: readonly Family[],
+  templates: readonly Template[],
 ): string | undefined {
-  const templates = templatesOf(families)
-  const template = templateOf(rule.glob, templates)
+  const texts = textsOf(templates)
+  const template = templateOf(rule.glob, texts)
   const { isLiteral } = compileGlob(rule.glob)
-  if (template === undefined && isMeantAsTemplate(rule.glob, families)) {
+  if (template === undefined && isMeantAsTemplate(rule.glob, templates)) {
     return (
-      `${rule.label} is none of the declared templates: ${templates.map(quoted).join(', ')}. ` +
+      `${rule.label} is none of the declared templates: ${texts.map(quoted).join(', ')}. ` +
       'Write one of them or a glob such as room:*, or put a backslash before each brace that you mean literally.'
     )
   }
@@ -102,9 +105,9 @@ function deadHook(
   const segments = rule.glob.split(':')
   const isBounded = isLiteral && !segments.includes('')
   const asGlob = (each: Rule): Rule => {
-    const family = families[templates.indexOf(each.glob)]
-    return isBounded && family?.segments.length === segments.length
-      ? { ...each, glob: toByteString(family.glob) }
+    const declared = templates[texts.indexOf(each.glob)]
+    return isBounded && declared?.segments.length === segments.length
+      ? { ...each, glob: toByteString(declared.glob) }
       : each
   }
   const remedy = SHADOW_REMEDIES['publish-hook']
@@ -114,19 +117,19 @@ function deadHook(
 }
 
 /** Braces in a glob may be a Cluster hash tag, unless they hold the name of a declared parameter. */
-function isMeantAsTemplate(glob: string, families: readonly Family[]): boolean {
+function isMeantAsTemplate(glob: string, templates: readonly Template[]): boolean {
   const unescaped = fromByteString(glob).replaceAll(/\\./gs, '\u00b7')
   const isNamed = (segment: string): boolean => isParameter(segment) && unescaped.includes(segment)
   const isWhole = compileGlob(glob).isLiteral && hasParameter(unescaped)
-  return families.some(({ segments }) => isWhole || segments.some(isNamed))
+  return templates.some(({ segments }) => isWhole || segments.some(isNamed))
 }
 
 function doubtfulHook(
   rule: Rule,
-  families: readonly Family[],
+  templates: readonly Template[],
   howMany: string,
 ): string | undefined {
-  const template = templateOf(rule.glob, templatesOf(families))
+  const template = templateOf(rule.glob, textsOf(templates))
   if (template === undefined) return globProblem(rule, 'rule', howMany)
   if (template === rule.glob) return undefined
   return (
@@ -135,8 +138,8 @@ function doubtfulHook(
   )
 }
 
-function templatesOf(families: readonly Family[]): string[] {
-  return families.map(({ template }) => toByteString(template))
+function textsOf(templates: readonly Template[]): string[] {
+  return templates.map(({ text }) => toByteString(text))
 }
 
 /** The lines of a directive that begins with a glob. */

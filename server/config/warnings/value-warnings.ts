@@ -1,4 +1,4 @@
-import type { Family } from '../../library/channels/family.ts'
+import type { Template } from '../../library/channels/template.ts'
 import { fromByteString } from '../../base/byte-string.ts'
 import type { LineLog } from '../../base/log.ts'
 import { findTextMistake } from '../../base/text-mistakes.ts'
@@ -46,7 +46,7 @@ interface WrittenWord {
 export function valueWarnings(
   settings: Settings,
   routers: readonly Router[] = listenerRouters(settings),
-  families?: readonly Family[],
+  templates?: readonly Template[],
 ): ValueWarning[] {
   const metricsFile = settings.path('metrics-token-file')
   return [
@@ -56,7 +56,7 @@ export function valueWarnings(
     ...unusedGroupRoles(settings),
     ...ignoredSwitches(settings),
     ...durationWarnings(settings),
-    ...ruleWarnings(settings, families),
+    ...ruleWarnings(settings, templates),
     ...hookWarnings(settings),
     ...feedWarnings(settings),
     ...deploymentWarnings(settings),
@@ -81,9 +81,9 @@ export function logValueWarnings(
   settings: Settings,
   log: Pick<LineLog, 'warn'>,
   routers?: readonly Router[],
-  families?: readonly Family[],
+  templates?: readonly Template[],
 ): void {
-  for (const { directive, text } of valueWarnings(settings, routers, families))
+  for (const { directive, text } of valueWarnings(settings, routers, templates))
     log.warn({ directive }, text)
 }
 

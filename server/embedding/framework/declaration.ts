@@ -1,6 +1,6 @@
 import type { PublishHook } from '../../../shared/protocol/hook/publish-hook.ts'
 import type { Warn } from '../../library/channels/decide.ts'
-import type { Family } from '../../library/channels/family.ts'
+import type { Template } from '../../library/channels/template.ts'
 import { throttled } from '../../library/throttled.ts'
 import { checkHookPattern } from '../../config/warnings/rule-warnings.ts'
 import { configOf, hasRedisPort } from '../config.ts'
@@ -22,16 +22,16 @@ export class Declaration {
   readonly hooks = new Map<string, PublishHook>()
   /** Logs a problem, unless it has been logged recently. It works while no server runs. A cause is an error, or a text. */
   readonly report: Warn
-  readonly #families: readonly Family[]
+  readonly #templates: readonly Template[]
 
   constructor(
     options: EmbeddedOptions,
-    families: readonly Family[],
+    templates: readonly Template[],
     hidesUserData: () => boolean | undefined,
   ) {
     this.options = { ...options, [EXPECTS_PROXY]: isDevelopment() } as EmbeddedOptions
     this.prefix = (options.prefix ?? DEFAULT_PREFIX).replace(/\/?$/, '/')
-    this.#families = families
+    this.#templates = templates
     this.report = throttled((text, cause) => {
       const fields = hidesUserData()
         ? {}
@@ -41,20 +41,20 @@ export class Declaration {
     })
   }
 
-  get #templates(): string {
-    return this.#families.map(({ template }) => template).join(' ')
+  get #texts(): string {
+    return this.#templates.map(({ text }) => text).join(' ')
   }
 
   /** Warns if this call drops channels or hooks of an earlier one, and is no edit. */
   reportLossOf(before: Declaration): void {
-    const isLoss = before.#templates !== this.#templates || before.hooks.size > 0
+    const isLoss = before.#texts !== this.#texts || before.hooks.size > 0
     if (isLoss && !isDevelopment() && !this.options.testing) this.report(REPLACED)
   }
 
   /** In development, an edit may replace a hook. @param apply Runs for a new pattern. @throws RespcastError It could never run. */
   addHook(pattern: string, hook: PublishHook, apply: () => void): void {
     if (!(this.hooks.has(pattern) && isDevelopment())) {
-      checkHookPattern(pattern, [...this.hooks.keys()], this.#families)
+      checkHookPattern(pattern, [...this.hooks.keys()], this.#templates)
       apply()
     }
     this.hooks.set(pattern, hook)

@@ -30,8 +30,8 @@ export interface EmbeddedRespcast<Of extends AnyChannels = AnyChannels>
  */
 export function embed<Of extends AnyChannels>(options: EmbeddedOptions<Of>): EmbeddedRespcast<Of>
 export function embed(options: EmbeddedOptions): object {
-  const families = declaredIn(Object(options) as EmbeddedOptions)
-  if (!families) {
+  const templates = declaredIn(Object(options) as EmbeddedOptions)
+  if (!templates) {
     throw new RespcastError(
       'ERR_CONFIG',
       'embed needs the result of defineChannels(), as in embed({ channels })',
@@ -39,8 +39,8 @@ export function embed(options: EmbeddedOptions): object {
   }
   checkCall(options)
   const host = ((globalThis as { [HOST]?: Host })[HOST] ??= new Host())
-  host.declare(options, families)
-  return methodsOf(host, families)
+  host.declare(options, templates)
+  return methodsOf(host, templates)
 }
 
 function checkCall(options: EmbeddedOptions): void {

@@ -1,6 +1,6 @@
 import type { Server } from 'node:http'
 import type { PublishHook } from '../../../shared/protocol/hook/publish-hook.ts'
-import type { Family } from '../../library/channels/family.ts'
+import type { Template } from '../../library/channels/template.ts'
 import { stoppedError } from '../../api/in-process.ts'
 import { systemClock, type Timer } from '../../base/clock.ts'
 import { publicAddressOf } from '../host/listener.ts'
@@ -62,9 +62,9 @@ export class Host {
   }
 
   /** Puts a call of `embed` in effect. */
-  declare(options: EmbeddedOptions, families: readonly Family[]): void {
+  declare(options: EmbeddedOptions, templates: readonly Template[]): void {
     const before = this.#declaration as Declaration | undefined
-    this.#declaration = new Declaration(options, families, () => this.instance?.hidesUserData)
+    this.#declaration = new Declaration(options, templates, () => this.instance?.hidesUserData)
     if (before) this.#declaration.reportLossOf(before)
     this.#failures = 0
     this.#enter(IDLE)

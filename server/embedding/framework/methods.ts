@@ -2,7 +2,7 @@
 
 import { boundTo } from '../../../shared/base/options.ts'
 import type { Warn } from '../../library/channels/decide.ts'
-import type { Family } from '../../library/channels/family.ts'
+import type { Template } from '../../library/channels/template.ts'
 import { withChannels } from '../../library/channels/payloads.ts'
 import type { ChannelRoute, ChannelRouteOptions } from '../../library/channels/types.ts'
 import { consumeMethod, type ConsumeMethod, type LoopRead } from '../../library/consume.ts'
@@ -46,7 +46,7 @@ export interface EmbeddedMethods {
 }
 
 /** Builds the result of `embed`. */
-export function methodsOf(host: Host, families: readonly Family[]): object {
+export function methodsOf(host: Host, templates: readonly Template[]): object {
   const report: Warn = (text, cause) => host.declaration.report(text, cause)
   const calls = forwardedCalls(
     (name, args) =>
@@ -55,14 +55,14 @@ export function methodsOf(host: Host, families: readonly Family[]): object {
   )
   const raw = {
     ...calls,
-    ...handlersOf(host, families, ({ methods }) => rawOf(methods)),
+    ...handlersOf(host, templates, ({ methods }) => rawOf(methods)),
     snapshot: snapshotOn(host),
     consume: consumeOn(host),
   }
   return {
     // Payloads are validated and encoded at the call, since the caller may change them while Respcast starts.
-    ...withChannels(raw, families, (error) => report('a message was not published', error)),
-    ...handlersOf(host, families, ({ methods }) => methods),
+    ...withChannels(raw, templates, (error) => report('a message was not published', error)),
+    ...handlersOf(host, templates, ({ methods }) => methods),
     raw,
     close: () => host.stop(),
   }
@@ -80,11 +80,11 @@ function snapshotOn(host: Host): RespcastMethods['snapshot'] {
 /** The methods that check their arguments and return at once. */
 function handlersOf(
   host: Host,
-  families: readonly Family[],
+  templates: readonly Template[],
   select: (running: Running) => RespcastMethods,
 ): Pick<RespcastMethods, 'tokenRoute' | 'hook' | 'onPublish'> {
   const tokenRoute = (options: EmbeddedRouteOptions<unknown>): Handler<unknown> => {
-    checkRouteOptions(options, families)
+    checkRouteOptions(options, templates)
     noteArrivals()
     return handlerOf({
       answer(incoming, [context]) {

@@ -8,7 +8,7 @@ import {
   type Claimant,
   type Release,
 } from './callback-budget.ts'
-import { tenantOf, type Family, type Match } from './family.ts'
+import { tenantOf, type Template, type Match } from './template.ts'
 
 /** No callback starts later, so that the answer precedes the client's timeout of 30 s. */
 const REQUEST_MS = 18_000
@@ -34,43 +34,47 @@ export interface Decision {
   isShed: boolean
 }
 
-/** Runs the callbacks for declared names. Families run side by side, so that a slow one starves no other. */
+/** Runs the callbacks for declared names. Templates run side by side, so that a slow one starves no other. */
 export async function decide(
   matches: Iterable<readonly [name: string, Match]>,
   question: Question,
 ): Promise<Decision> {
   const { user, budget, claimant, warn } = question
   const decision: Decision = { rights: new Map(), isShed: false }
-  const byFamily = new Map<Family, Map<string, Match>>()
+  const byTemplate = new Map<Template, Map<string, Match>>()
   for (const [name, match] of matches) {
-    const { family } = match
-    if (user === null && !family.guests) decision.rights.set(name, 0)
-    else byFamily.set(family, (byFamily.get(family) ?? new Map<string, Match>()).set(name, match))
+    const { template } = match
+    if (user === null && !template.guests) decision.rights.set(name, 0)
+    else
+      byTemplate.set(
+        template,
+        (byTemplate.get(template) ?? new Map<string, Match>()).set(name, match),
+      )
   }
 
   const running: Promise<unknown>[] = []
-  async function start([{ template }, names]: [Family, Map<string, Match>]): Promise<void> {
+  async function start([{ text }, names]: [Template, Map<string, Match>]): Promise<void> {
     const failed = (error: unknown): void => {
       if (!claimant.signal.aborted)
-        warn(`a callback of '${template}' failed, so the page will ask again`, error)
+        warn(`a callback of '${text}' failed, so the page will ask again`, error)
     }
     for (const [name, match] of names) {
       const isInTime = monotonicMs() - claimant.sinceMs < REQUEST_MS
-      const release = isInTime && (await budget.take(template, tenantOf(name, match), claimant))
+      const release = isInTime && (await budget.take(text, tenantOf(name, match), claimant))
       if (!release) return void (decision.isShed = true)
       running.push(
         check(match, question, release).then((rights) => decision.rights.set(name, rights), failed),
       )
     }
   }
-  await Promise.all([...byFamily].map(start))
+  await Promise.all([...byTemplate].map(start))
   await Promise.all(running)
   return decision
 }
 
 /** Runs both callbacks of a name. One that times out keeps the slot. */
 function check(
-  { family, parameters }: Match,
+  { template, parameters }: Match,
   { user, request, claimant, warn }: Question,
   release: Release,
 ): Promise<number> {
@@ -83,7 +87,7 @@ function check(
     }
     async function allows(action: keyof typeof RIGHTS): Promise<number> {
       for (const each of [signal, claimant.signal]) each.throwIfAborted()
-      let result = family[action]?.call(undefined, user, { ...parameters }, { request, signal })
+      let result = template[action]?.call(undefined, user, { ...parameters }, { request, signal })
       if (typeof result === 'object' && result !== null) {
         const done = new AbortController()
         void waitFor(done, claimant).then(() => {
@@ -94,7 +98,7 @@ function check(
       }
       if (result && result !== true)
         warn(
-          `${action} of '${family.template}' returned a value of type ${typeof result}. Only true grants a channel`,
+          `${action} of '${template.text}' returned a value of type ${typeof result}. Only true grants a channel`,
         )
       return result === true ? RIGHTS[action] : 0
     }

@@ -2,14 +2,14 @@ import { EVENT_PREFIX } from '../../../shared/protocol/event-channels.ts'
 import { eventNameProblem } from '../../../shared/protocol/named-events.ts'
 import type { Schema } from '../../../shared/base/standard-schema.ts'
 import { badSetting, checkOptions, isRecord, type OptionKinds } from '../checks.ts'
-import { FAMILIES, isParameter, matchChannel, sampleOf, type Family } from './family.ts'
+import { TEMPLATES, isParameter, matchChannel, sampleOf, type Template } from './template.ts'
 import type { ChannelDeclaration, Channels, ContentOf, HistoryOptions } from './types.ts'
 
 const SEGMENT = /^(\{[A-Za-z_$][\w$]*\}|[^{}*?[\]\\]+)$/
 
 const PAYLOAD_VENDOR = 'respcast'
 
-type Definition = Pick<Family, Exclude<keyof ChannelDeclaration, 'events'>> &
+type Definition = Pick<Template, Exclude<keyof ChannelDeclaration, 'events'>> &
   Pick<ChannelDeclaration, 'events'>
 
 type Fail = (name: string, problem: string) => Error
@@ -76,18 +76,18 @@ export function defineChannels<
 export function defineChannels(definitions: object): object {
   if (!isRecord(definitions))
     throw badSetting('defineChannels()', "needs an object, as in { 'inbox:{id}': { subscribe } }")
-  const families = Object.entries(definitions).map(([template, each]) =>
-    familyOf(template, each as Definition),
+  const templates = Object.entries(definitions).map(([text, each]) =>
+    templateOf(text, each as Definition),
   )
-  for (const [at, family] of families.entries()) {
-    const other = families.slice(0, at).find((each) => overlap(each, family))
+  for (const [at, template] of templates.entries()) {
+    const other = templates.slice(0, at).find((each) => overlap(each, template))
     if (other)
       throw badSetting(
-        `'${other.template}' and '${family.template}'`,
+        `'${other.text}' and '${template.text}'`,
         'can match the same name. Give them different literal segments',
       )
   }
-  return Object.freeze({ [Symbol.toStringTag]: 'RespcastChannels', [FAMILIES]: families })
+  return Object.freeze({ [Symbol.toStringTag]: 'RespcastChannels', [TEMPLATES]: templates })
 }
 
 /** A schema that gives a channel a type, and accepts any JSON value. */
@@ -102,15 +102,15 @@ export function payload<Data>(): Schema<Data> & {
   return { '~standard': standard }
 }
 
-/** Reports whether a family declares more about its messages than their type. */
-export function checksMessages({ schema, events }: Family): boolean {
+/** Reports whether a template declares more about its messages than their type. */
+export function checksMessages({ schema, events }: Template): boolean {
   if (!schema) return false
   const { vendor } = schema['~standard'] as { vendor?: string }
   return events !== undefined || vendor !== PAYLOAD_VENDOR
 }
 
-function familyOf(template: string, definition: Definition): Family {
-  const fail: Fail = (name, problem) => badSetting(`${JSON.stringify(template)}: ${name}`, problem)
+function templateOf(text: string, definition: Definition): Template {
+  const fail: Fail = (name, problem) => badSetting(`${JSON.stringify(text)}: ${name}`, problem)
   checkOptions(definition, DEFINITION, fail)
   const { encoded, history, presence, guests, subscribe, publish } = definition
   const content = contentOf(definition, fail)
@@ -122,7 +122,7 @@ function familyOf(template: string, definition: Definition): Family {
     )
   }
 
-  const segments = template.split(':')
+  const segments = text.split(':')
   if (!segments.every((each) => SEGMENT.test(each)))
     throw fail(
       'each segment',
@@ -130,10 +130,10 @@ function familyOf(template: string, definition: Definition): Family {
     )
   const parameters = segments.filter(isParameter)
   if (new Set(parameters).size < parameters.length) throw fail('a parameter', 'occurs twice')
-  if (template.startsWith(EVENT_PREFIX)) throw fail(EVENT_PREFIX, 'is reserved for events')
+  if (text.startsWith(EVENT_PREFIX)) throw fail(EVENT_PREFIX, 'is reserved for events')
   const glob = segments.map((each) => (isParameter(each) ? '*' : each)).join(':')
-  const family = {
-    template,
+  const template = {
+    text,
     segments,
     glob,
     ...content,
@@ -144,15 +144,15 @@ function familyOf(template: string, definition: Definition): Family {
     subscribe,
     publish,
   }
-  if (!matchChannel([family], sampleOf(family)))
+  if (!matchChannel([template], sampleOf(template)))
     throw fail('the template', 'is too long, or has white space or a control character')
-  return family
+  return template
 }
 
 function contentOf(
   { schema, events, bytes }: Definition,
   fail: Fail,
-): Pick<Family, 'schema' | 'events' | 'bytes'> {
+): Pick<Template, 'schema' | 'events' | 'bytes'> {
   const checkSchema = (name: string, given: Schema | undefined): void => {
     if (typeof given?.['~standard']?.validate !== 'function')
       throw fail(name, 'must be a Standard Schema, as of Zod or Valibot, or payload<Type>()')
@@ -172,7 +172,7 @@ function contentOf(
   return { schema: payload(), events: new Map(entries) }
 }
 
-function overlap({ segments }: Family, { segments: others }: Family): boolean {
+function overlap({ segments }: Template, { segments: others }: Template): boolean {
   return (
     segments.length === others.length &&
     others.every((other, at) => {

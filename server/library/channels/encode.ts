@@ -8,7 +8,7 @@ import {
   type SchemaResult,
 } from '../../../shared/base/standard-schema.ts'
 import { socketOf } from '../emit.ts'
-import type { Family } from './family.ts'
+import type { Template } from './template.ts'
 
 /** A value, or its promise if a schema is asynchronous. */
 export type Eventually<Value> = Value | Promise<Value>
@@ -41,17 +41,24 @@ export function andThen<Value extends object, Result>(
 }
 
 /** Validates a page's message. @param text Undefined if it is not UTF-8. */
-export async function encodeFromPage(family: Family, text: string | undefined): Promise<Encoded> {
+export async function encodeFromPage(
+  template: Template,
+  text: string | undefined,
+): Promise<Encoded> {
   const data = text === undefined ? undefined : parsed(text)
   if (data === undefined) return { problem: 'is not JSON' }
   // With an id, it could pass for a copy of another sender's event.
-  const own = family.events && isNamedEvent(data) ? { ...data, id: undefined } : data
-  return encode(family, own, asynchronous)
+  const own = template.events && isNamedEvent(data) ? { ...data, id: undefined } : data
+  return encode(template, own, asynchronous)
 }
 
 /** Validates a value, and serializes what its schema returns. */
-export function encode(family: Family, value: unknown, validate = standard): Eventually<Encoded> {
-  const { schema, events } = family
+export function encode(
+  template: Template,
+  value: unknown,
+  validate = standard,
+): Eventually<Encoded> {
+  const { schema, events } = template
   if (events) return encodeEvent(events, value, validate)
   return andThen(schema ? validate(schema, value) : { value }, (result: SchemaResult<unknown>) =>
     result.issues

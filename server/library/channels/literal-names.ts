@@ -2,7 +2,7 @@
 
 import { hasStarSegment, onlyLiteralError } from '../../../shared/operations/channel-target.ts'
 import { namedArguments, type OperationMethods } from '../../../shared/operations/methods.ts'
-import { matchChannel, type Family } from './family.ts'
+import { matchChannel, type Template } from './template.ts'
 
 /** The operations that reject a name which looks like a pattern. */
 const GUARDED = ['recheckChannel', 'removeMember', 'mute', 'closeChannel'] as const
@@ -10,7 +10,10 @@ const GUARDED = ['recheckChannel', 'removeMember', 'mute', 'closeChannel'] as co
 export type GuardedMethods = Pick<OperationMethods, (typeof GUARDED)[number]>
 
 /** Returns those methods, with `pattern: false` as the default for declared names. */
-export function withLiteralNames(raw: GuardedMethods, families: readonly Family[]): GuardedMethods {
+export function withLiteralNames(
+  raw: GuardedMethods,
+  templates: readonly Template[],
+): GuardedMethods {
   const method =
     (name: keyof GuardedMethods) =>
     async (...args: unknown[]): Promise<unknown> => {
@@ -18,7 +21,7 @@ export function withLiteralNames(raw: GuardedMethods, families: readonly Family[
       const input = namedArguments(name, args)
       const { channel, pattern } = input
       const isAmbiguous = typeof channel === 'string' && /[*?[]/.test(channel)
-      if (!isAmbiguous || (pattern ?? undefined) !== undefined || !matchChannel(families, channel))
+      if (!isAmbiguous || (pattern ?? undefined) !== undefined || !matchChannel(templates, channel))
         return call(...args)
       const result = await call({ ...input, pattern: false })
       // As `revokeTarget` does. A server of the previous release may reject the name without revoking it.

@@ -5,7 +5,7 @@ import type { OperationMethods } from '../../../shared/operations/methods.ts'
 import { monotonicMs } from '../../../shared/base/clock.ts'
 import { isChannelDenied } from '../../../shared/protocol/texts.ts'
 import type { TokenMethod } from '../token.ts'
-import { sampleOf, type Family } from './family.ts'
+import { sampleOf, type Template } from './template.ts'
 import { historyRules, needsSender } from './rules.ts'
 
 /** The subject of tokens that only ask the server a question. */
@@ -17,55 +17,57 @@ const RETRY_MS = 60_000
 type Methods = Pick<OperationMethods, 'explain' | 'history' | 'members'> & { token: TokenMethod }
 
 /** By declaration, because serverless code makes a backend for each request. */
-const nextCheckMs = new WeakMap<readonly Family[], number>()
+const nextCheckMs = new WeakMap<readonly Template[], number>()
 
 /** Starts the check in the background if it is due. Problems are reported once. */
 export function checkSetupOnce(
-  families: readonly Family[],
+  templates: readonly Template[],
   methods: Methods,
   report: (text: string) => void,
 ): void {
-  if ((nextCheckMs.get(families) ?? 0) > monotonicMs()) return
-  nextCheckMs.set(families, Infinity)
-  findProblems(families, methods).then(
+  if ((nextCheckMs.get(templates) ?? 0) > monotonicMs()) return
+  nextCheckMs.set(templates, Infinity)
+  findProblems(templates, methods).then(
     (problems) => {
       if (problems.length > 0)
         report(['the server does not fit the declared channels.', ...problems].join('\n'))
     },
     (error: unknown) => {
       if (error instanceof BackendError && error.retry)
-        nextCheckMs.set(families, monotonicMs() + RETRY_MS)
+        nextCheckMs.set(templates, monotonicMs() + RETRY_MS)
       else report(`cannot check the declared channels at the server: ${String(error)}`)
     },
   )
 }
 
-async function findProblems(families: readonly Family[], methods: Methods): Promise<string[]> {
+async function findProblems(templates: readonly Template[], methods: Methods): Promise<string[]> {
   const denied: string[] = []
   const anonymous: string[] = []
   const lines: string[] = []
   const rejections = new Set<string>()
-  const history = historyRules(families)
-  for (const family of new Set([...history.keys(), ...families])) {
-    const { glob } = family
-    const channel = sampleOf(family)
+  const history = historyRules(templates)
+  for (const template of new Set([...history.keys(), ...templates])) {
+    const { glob } = template
+    const channel = sampleOf(template)
     const reading = await outcomeOf(methods.history(channel, { count: 1 }))
     // Nothing reports a missing rule of a denied channel, and it would take a second deploy to find out.
     const isDenied = reading && isChannelDenied(`${reading.code} ${reading.message}`)
-    const rule = history.get(family)
+    const rule = history.get(template)
     if (rule && (isDenied || reading?.code === 'NOHISTORY')) lines.push(`history ${rule.join(' ')}`)
-    if (family.presence) {
+    if (template.presence) {
       if (isDenied || (await outcomeOf(methods.members(channel)))?.code === 'NOPRESENCE')
         lines.push(`presence ${glob}`)
     }
     const probe = await probeOf(channel, methods)
-    const verdict = probe === undefined ? undefined : await verdictOf(family, probe, methods)
+    const verdict = probe === undefined ? undefined : await verdictOf(template, probe, methods)
     if (isDenied || (verdict?.allowed === false && verdict.ceiling)) denied.push(glob)
     else if (verdict?.allowed === false && !verdict.revocation) rejections.add(verdict.rule ?? '')
     // A backend without a secret lets no page publish.
     if (probe === undefined) continue
-    if (needsSender(family)) {
-      const publishing = family.publish ? verdict : await verdictOf(family, probe, methods, true)
+    if (needsSender(template)) {
+      const publishing = template.publish
+        ? verdict
+        : await verdictOf(template, probe, methods, true)
       // The field is absent if the publish is denied, or the channel has no history rule.
       if (publishing?.sender === false) anonymous.push(glob)
     }
@@ -102,14 +104,14 @@ function probeOf(channel: string, { token }: Methods): Promise<string | undefine
 
 /** Undefined if this backend may not ask. */
 async function verdictOf(
-  family: Family,
+  template: Template,
   token: string,
   { explain }: Methods,
-  publishes = Boolean(family.publish),
+  publishes = Boolean(template.publish),
 ) {
   const action = publishes ? 'publish' : 'subscribe'
   try {
-    return (await explain({ token, channel: sampleOf(family), action })).verdicts[0]
+    return (await explain({ token, channel: sampleOf(template), action })).verdicts[0]
   } catch (error) {
     return void expected(error)
   }

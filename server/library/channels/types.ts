@@ -114,7 +114,7 @@ type HasSender<History> = unknown extends History
     ? false
     : true
 
-/** The type of a family's schema, or a description of its events or bytes. */
+/** The type of a template's schema, or a description of its events or bytes. */
 export type ContentOf<Own, Events, Bytes, History> = [Events] extends [object]
   ? { readonly '~events': Events; readonly sender: HasSender<History> }
   : [Bytes] extends [true]

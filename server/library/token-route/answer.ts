@@ -4,7 +4,7 @@ import { digestOf } from '../signing/signer.ts'
 import { SETTLE_CLAIM, statusOf } from '../../../shared/token/status.ts'
 import { callbackBudget, runIn, type Claimant } from '../channels/callback-budget.ts'
 import type { Warn } from '../channels/decide.ts'
-import { matchChannel, tenantOf, type Family } from '../channels/family.ts'
+import { matchChannel, tenantOf, type Template } from '../channels/template.ts'
 import type { ChannelRouteOptions } from '../channels/types.ts'
 import { monotonicMs } from '../../../shared/base/clock.ts'
 import { checkedGrants, checkedUser, type TokenIssuer } from '../token-issuer.ts'
@@ -42,7 +42,7 @@ const BUSY: Reply = [
 export interface Route {
   readonly issuer: TokenIssuer
   readonly warn: Warn
-  readonly families: readonly Family[] | undefined
+  readonly templates: readonly Template[] | undefined
   readonly options: ChannelRouteOptions<unknown>
 }
 
@@ -63,10 +63,10 @@ export async function answer(route: Route, request: unknown): Promise<Reply> {
     issue: route.issuer.begin(ageMs),
     readBody: bodyReader(request),
   }
-  const { families } = route
-  if (!families) return answerByGrants(call)
+  const { templates } = route
+  if (!templates) return answerByGrants(call)
   return whileConnected(request, async (gone) => {
-    const reply = await answerByCallbacks(call, families, gone)
+    const reply = await answerByCallbacks(call, templates, gone)
     if (reply === BUSY && !gone.aborted) route.warn(SHEDDING)
     return reply
   })
@@ -83,14 +83,14 @@ async function answerByGrants(call: Call): Promise<Reply> {
 
 async function answerByCallbacks(
   call: Call,
-  families: readonly Family[],
+  templates: readonly Template[],
   signal: AbortSignal,
 ): Promise<Reply> {
   const { issuer, options, request, warn } = call
   // First, so that a slow sender holds no slot.
   const reading = call.readBody()
   const wish = await reading.catch(() => undefined)
-  const tenant = tenantOfPage(families, wish && 'channels' in wish ? wish.channels : [])
+  const tenant = tenantOfPage(templates, wish && 'channels' in wish ? wish.channels : [])
   const budget = callbackBudget()
   const unknown: Claimant = {
     user: undefined,
@@ -100,11 +100,11 @@ async function answerByCallbacks(
     waits: new Set(),
   }
   signal.addEventListener('abort', () => unknown.waits.forEach((wait) => wait.abort()))
-  // No template has a space, so these lookups are families of their own.
+  // No template has a space, so these lookups are templates of their own.
   const userSlot = await budget.take('option user', tenant, unknown)
   if (!userSlot) return BUSY
   const id = await runIn(userSlot, () => options.user(request))
-  const hasGuests = families.some(({ guests }) => guests)
+  const hasGuests = templates.some(({ guests }) => guests)
   if (!id && !hasGuests) return SIGNED_OUT
   const body = await reading
   if ('status' in body) return [body.status, body.text]
@@ -126,15 +126,13 @@ async function answerByCallbacks(
     own = checkedGrants(await runIn(slot, () => options.grants?.(user, request)))
   }
   const route = await digestOf(
-    [pathOf(request), ...families.map(({ template, presence }) => `${template} ${presence}`)].join(
-      ' ',
-    ),
+    [pathOf(request), ...templates.map(({ text, presence }) => `${text} ${presence}`)].join(' '),
     9,
   )
   const base = sent && mayExtend(sent, { route, user, own }) ? sent : undefined
   const canWait = body.check === true && base !== undefined && base.leftMs() > URGENT_MS
   const draft = await draftOf(
-    families,
+    templates,
     { names: body.channels, own, base, check: body.check },
     { user: guest ? null : user, request, budget, claimant: { ...claimant, canWait }, warn },
   )
@@ -146,9 +144,9 @@ async function answerByCallbacks(
 }
 
 /** The tenant of `user` and `grants`. They have no name, so those of the page stand in. */
-function tenantOfPage(families: readonly Family[], names: readonly string[]): string {
+function tenantOfPage(templates: readonly Template[], names: readonly string[]): string {
   const tenants = names.slice(0, TENANT_NAMES).flatMap((name) => {
-    const match = matchChannel(families, name)
+    const match = matchChannel(templates, name)
     return match ? tenantOf(name, match) : []
   })
   return [...new Set(tenants)].join(' ')
@@ -156,7 +154,7 @@ function tenantOfPage(families: readonly Family[], names: readonly string[]): st
 
 /** Signs a draft, with as many of its names as fit. */
 async function minted(
-  { families, issue, readBody, warn }: Call,
+  { templates, issue, readBody, warn }: Call,
   user: string,
   given: Draft,
 ): Promise<Reply> {
@@ -169,7 +167,7 @@ async function minted(
     return [200, await mint(grantsFor(draft, count))]
   } catch (error) {
     if (!isTooLarge(error)) throw error
-    const body = families ? undefined : await readBody().catch(() => undefined)
+    const body = templates ? undefined : await readBody().catch(() => undefined)
     if (body && 'channels' in body)
       [draft, count] = [{ ...draft, names: body.channels }, body.channels.length]
     // Channels matter more than what the client needs to extend the token.

@@ -6,7 +6,7 @@ import { SCHEMAS_CLAIM } from '../../../shared/token/schemas.ts'
 import { RIGHTS } from '../../../shared/token/status.ts'
 import { decide, type Question } from '../channels/decide.ts'
 import { checksMessages } from '../channels/define.ts'
-import { matchChannel, noFamilyText, type Family, type Match } from '../channels/family.ts'
+import { matchChannel, noTemplateText, type Template, type Match } from '../channels/template.ts'
 import type { OwnToken } from '../token-issuer.ts'
 import type { Grants } from '../token.ts'
 import { isCurrent, rightsIn } from './extension.ts'
@@ -32,40 +32,40 @@ export interface Wish {
  * @returns Undefined if the page should ask again later.
  */
 export async function draftOf(
-  families: readonly Family[],
+  templates: readonly Template[],
   { names, own, base, check }: Wish,
   question: Question,
 ): Promise<Draft | undefined> {
   const matches = new Map<string, Match>()
   const served = names.slice(0, MAX_PATTERNS)
   for (const name of served) {
-    const match = matchChannel(families, name)
+    const match = matchChannel(templates, name)
     if (match) matches.set(name, match)
   }
   const isFull = !base || check === true
-  const isChecked = (name: string, family: Family): boolean =>
-    isFull || (check?.includes(name) ?? rightsIn(base, name, family) === 0)
+  const isChecked = (name: string, template: Template): boolean =>
+    isFull || (check?.includes(name) ?? rightsIn(base, name, template) === 0)
   const { rights, isShed } = await decide(
-    [...matches].filter(([name, { family }]) => isChecked(name, family)),
+    [...matches].filter(([name, { template }]) => isChecked(name, template)),
     question,
   )
   const unknown = served.find((name) => !matches.has(name))
   if (unknown !== undefined && !(own.roles ?? own.channels ?? own.subscribe))
-    question.warn(`a page wants a name that ${noFamilyText(families)}`, quoteList([unknown], ''))
+    question.warn(`a page wants a name that ${noTemplateText(templates)}`, quoteList([unknown], ''))
   const source = base && isCurrent(base) ? base : undefined
   if ((isShed && rights.size === 0) || (!isFull && !source)) return undefined
 
   let isExtension = !isFull
   const failed: string[] = []
-  for (const [name, { family }] of matches) {
+  for (const [name, { template }] of matches) {
     if (rights.has(name)) continue
-    const copied = source ? rightsIn(source, name, family) : 0
+    const copied = source ? rightsIn(source, name, template) : 0
     rights.set(name, copied)
     if (copied > 0) isExtension = true
-    else if (isChecked(name, family)) failed.push(name)
+    else if (isChecked(name, template)) failed.push(name)
   }
-  const plain = [...matches].flatMap(([name, { family }]) =>
-    (rights.get(name) ?? 0) & RIGHTS.subscribe && !family.history ? family.glob : [],
+  const plain = [...matches].flatMap(([name, { template }]) =>
+    (rights.get(name) ?? 0) & RIGHTS.subscribe && !template.history ? template.glob : [],
   )
   const patterns = asPatterns(own)
   const mayOwn = reachOf(patterns)
@@ -73,20 +73,20 @@ export async function draftOf(
     names,
     failed,
     base: isExtension ? source : undefined,
-    grants: withSchemas(merged(patterns, matches, rights), families),
+    grants: withSchemas(merged(patterns, matches, rights), templates),
     status: {
       plain: [...new Set(plain)].join(' ') || undefined,
-      bytes: families.flatMap(({ bytes, glob }) => (bytes ? glob : [])).join(' ') || undefined,
+      bytes: templates.flatMap(({ bytes, glob }) => (bytes ? glob : [])).join(' ') || undefined,
       rights: served.map((name) => (mayOwn(name) ? BOTH : (rights.get(name) ?? 0))).join(''),
     },
   }
 }
 
-/** Lists every family with a schema, since a role that only the server knows may let the page publish there. */
-function withSchemas(grants: Grants, families: readonly Family[]): Grants {
-  const templates = families.filter(checksMessages).map(({ template }) => template)
-  if (templates.length === 0) return grants
-  return { ...grants, claims: { ...grants.claims, [SCHEMAS_CLAIM]: templates.join(' ') } }
+/** Lists every template with a schema, since a role that only the server knows may let the page publish there. */
+function withSchemas(grants: Grants, templates: readonly Template[]): Grants {
+  const texts = templates.filter(checksMessages).map(({ text }) => text)
+  if (texts.length === 0) return grants
+  return { ...grants, claims: { ...grants.claims, [SCHEMAS_CLAIM]: texts.join(' ') } }
 }
 
 /** The route escapes its names, which servers of every release accept. */
@@ -115,11 +115,11 @@ function merged(
   rights: ReadonlyMap<string, number>,
 ): Grants {
   const lists = GRANT_LISTS.flatMap((key) => {
-    const granted = [...matches].flatMap(([name, { family }]) => {
+    const granted = [...matches].flatMap(([name, { template }]) => {
       const sum = rights.get(name) ?? 0
       const isListed =
         key === 'presence'
-          ? family.presence && sum & RIGHTS.subscribe
+          ? template.presence && sum & RIGHTS.subscribe
           : sum === (key === 'channels' ? BOTH : RIGHTS[key])
       return isListed ? escapeGlob(name) : []
     })

@@ -2,7 +2,7 @@
 
 import { escapeGlob } from '../../../shared/base/glob.ts'
 import { RIGHTS, statusOf } from '../../../shared/token/status.ts'
-import type { Family } from '../channels/family.ts'
+import type { Template } from '../channels/template.ts'
 import type { OwnToken } from '../token-issuer.ts'
 import type { Grants } from '../token.ts'
 
@@ -39,7 +39,7 @@ export function isCurrent(token: OwnToken): boolean {
 }
 
 /** The sum of the {@link RIGHTS} that a token has for a literal name. */
-export function rightsIn({ grants }: OwnToken, name: string, { presence }: Family): number {
+export function rightsIn({ grants }: OwnToken, name: string, { presence }: Template): number {
   const grant = escapeGlob(name)
   const right = (action: keyof typeof RIGHTS): number =>
     [grants.channels, grants[action]].some((list) => list?.includes(grant)) ? RIGHTS[action] : 0

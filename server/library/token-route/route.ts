@@ -10,12 +10,12 @@ import { noteArrivals } from '../http/incoming.ts'
 export function tokenRouteMethod({
   issuer,
   warn,
-  families,
+  templates,
 }: Omit<Route, 'options'>): TokenRouteMethod {
-  const parts = { issuer, warn: throttled(warn), families }
+  const parts = { issuer, warn: throttled(warn), templates }
   return (given) => {
     const options = given as Route['options']
-    checkRouteOptions(options, families)
+    checkRouteOptions(options, templates)
     noteArrivals()
     return handlerOf({
       async answer(request) {
@@ -30,16 +30,16 @@ export function tokenRouteMethod({
 /** Checks the argument of `tokenRoute`. @throws {BackendError} */
 export function checkRouteOptions(
   options: Partial<Record<keyof Route['options'], unknown>>,
-  families: Route['families'],
+  templates: Route['templates'],
 ): void {
   checkOptions(options, {
     user: 'a function',
     grants: 'a function',
     concurrency: "a positive number or 'auto'",
   })
-  for (const name of families ? (['user'] as const) : (['user', 'grants'] as const))
+  for (const name of templates ? (['user'] as const) : (['user', 'grants'] as const))
     if (!options[name]) throw badArgument(name, 'is required')
-  if (options.concurrency && !families) throw badArgument('concurrency', 'needs declared channels')
+  if (options.concurrency && !templates) throw badArgument('concurrency', 'needs declared channels')
 }
 
 const HEADERS = { 'cache-control': 'no-store', 'content-type': 'text/plain; charset=utf-8' }

@@ -1,4 +1,4 @@
-import { matchChannel, type Family } from '../../library/channels/family.ts'
+import { matchChannel, type Template } from '../../library/channels/template.ts'
 import { channelsOf } from '../../acl/authorize.ts'
 import type { CatalogEntry } from '../../acl/catalog.ts'
 import { fromByteString } from '../../base/byte-string.ts'
@@ -13,7 +13,7 @@ interface AskedCommand {
 
 /** The rules that apply to a message. */
 interface MessageRules {
-  readonly families?: readonly Family[] | undefined
+  readonly templates?: readonly Template[] | undefined
   readonly hooks: { match(channel: string): { readonly pattern: string } | undefined }
   readonly history: {
     readonly rules: { match(channel: string): { readonly hasSender: boolean } | undefined }
@@ -28,7 +28,7 @@ interface MessageRules {
 export function questionAbout(
   { acl: entry, spec }: AskedCommand,
   request: Request,
-  { families, hooks, history }: MessageRules,
+  { templates, hooks, history }: MessageRules,
 ): Question | undefined {
   if (entry.channels === undefined || entry.channels.kind === 'none') return { entry, request }
   // In any other form, the id would be taken for the channel.
@@ -39,6 +39,6 @@ export function questionAbout(
   const rule = spec.publishes === 'channel' ? history.rules.match(channel) : undefined
   const sender = rule && (rule.hasSender ? 'yes' : 'no')
   const hook = spec.publishes && hooks.match(channel)?.pattern
-  const isDeclared = families && matchChannel(families, fromByteString(channel)) !== undefined
+  const isDeclared = templates && matchChannel(templates, fromByteString(channel)) !== undefined
   return { entry, request, hook, sender, isDeclared }
 }

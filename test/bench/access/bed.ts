@@ -8,7 +8,7 @@ import { Postgres } from '../../support/topologies/postgres.ts'
 import { YOUNG_GENERATION } from '../servers.ts'
 import { times } from '../volume/line.ts'
 
-const FAMILIES = ['order', 'doc', 'room']
+const PREFIXES = ['order', 'doc', 'room']
 
 /** One user's page: the user's own channel, and nine that cost a query each. */
 export interface Page {
@@ -78,7 +78,7 @@ export async function withBed<Result>(
       const client = clientOf(user)
       const subscriptions: Subscription[] = []
       let serial = at
-      function open(name = `${FAMILIES[++serial % FAMILIES.length]}:${user}-${serial}`): void {
+      function open(name = `${PREFIXES[++serial % PREFIXES.length]}:${user}-${serial}`): void {
         const subscription: Subscription = client.subscribe(name)
         let wasLive = false
         subscription.addEventListener('status', ({ detail }) => {

@@ -192,7 +192,7 @@ test('a wrong event is rejected from a backend and from a page, and reaches no c
   expect([await kept(respcast, 'board:1'), warnings]).toEqual([[], []])
 })
 
-test('a family carries bytes beside the JSON of the others', async () => {
+test('a template carries bytes beside the JSON of the others', async () => {
   const { respcast, page } = await startApplication(channels)
   const { client } = page()
   const seen = []

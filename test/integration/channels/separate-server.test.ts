@@ -126,8 +126,8 @@ test("without a hook, a page's message to a channel with a schema is rejected on
 
 test('a rule of init records senders, and the library reports one that does not', async () => {
   const printed = printedLines()
-  const family = { history: true, subscribe: yes, publish: yes }
-  const channels = defineChannels({ 'room:{id}': family, 'news:{id}': family })
+  const template = { history: true, subscribe: yes, publish: yes }
+  const channels = defineChannels({ 'room:{id}': template, 'news:{id}': template })
   const flags = ['--history', 'room:* count 200, news:* sender no']
   const { url, route } = await start(flags, undefined, channels)
   const { client } = openPage(url, route)

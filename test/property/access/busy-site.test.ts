@@ -5,7 +5,7 @@ import { BusySite, numbers, pass, sleep } from './busy-site.ts'
 
 const AUTO = { concurrency: 'auto' }
 
-const FAMILIES = ['doc', 'order', 'room']
+const PREFIXES = ['doc', 'order', 'room']
 
 /** The names of a page. */
 const NAMES = {
@@ -13,7 +13,7 @@ const NAMES = {
   'many names': (org, at) => numbers(5).map((id) => `org:${org}:doc:${at}-${id}`),
   'two templates': (org, at) => [`org:${org}`, ...NAMES['many names'](org, at)],
   'names without a tenant': (org, at) => numbers(5).map((id) => `doc:${org}-${at}-${id}`),
-  'three families': (org, at) => numbers(5).map((id) => `${FAMILIES[id % 3]}:${org}-${at}-${id}`),
+  'three templates': (org, at) => numbers(5).map((id) => `${PREFIXES[id % 3]}:${org}-${at}-${id}`),
 }
 
 const TROUBLES = {
@@ -137,7 +137,7 @@ const serve = (site, lookup, only = 'subscribe') =>
 describe('a service that takes 200 ms gets the first burst of a process', () => {
   test.each([
     ['many tenants', 8, 'names without a tenant'],
-    ['three templates', 8, 'three families'],
+    ['three templates', 8, 'three templates'],
     ['guests', 8, 'names without a tenant', () => null],
     ['one tenant', 15, 'many names'],
   ])('of %s within %i s, in at most 32 slots', async (_who, seconds, names, userOf?) => {
@@ -162,12 +162,12 @@ describe('with auto, a healthy service takes the first burst of a process', () =
   test.each([
     ['200 ms', 6, () => 200],
     ['200 ms, for one tenant', 6, () => 200, 'many names'],
-    ['200 ms, for three families', 6, () => 200, 'three families'],
+    ['200 ms, for three templates', 6, () => 200, 'three templates'],
     ['200 ms, for guests', 6, () => 200, undefined, () => null],
     ['50 ms', 3, () => 50],
     ['1 s', 7, () => 1000],
-    ['1 s, for three families', 8, () => 1000, 'three families'],
-    ['200 ms on average', 6, (dice) => -200 * Math.log(1 - dice.unit()), 'three families'],
+    ['1 s, for three templates', 8, () => 1000, 'three templates'],
+    ['200 ms on average', 6, (dice) => -200 * Math.log(1 - dice.unit()), 'three templates'],
     ['400 ms, or 1 ms from a cache', 6, (dice) => dice.pick([1, 400])],
   ])('at %s, within %i s', async (_kind, seconds, latencyMs, names?, userOf?) => {
     const site = new BusySite(AUTO)
@@ -229,7 +229,7 @@ describe.each([undefined, 'auto'])('with concurrency %s, a pool of ten', (concur
       // Each of 150 pages moves to another channel every 5 s.
       for (const at of numbers(30 * 120)) {
         pages[at % 150]?.close()
-        pages[at % 150] = site.open(`u${at % 150}`, [`${FAMILIES[at % 3]}:${at}`])
+        pages[at % 150] = site.open(`u${at % 150}`, [`${PREFIXES[at % 3]}:${at}`])
         if (at % 3 === 0) await pass(0.1)
       }
       expect(site.mostQueued).toBeLessThanOrEqual(100)

@@ -3,7 +3,7 @@ import { ONE_WAY_MS, roundTrips } from '../../support/client/round-trips.ts'
 import { verifyLater } from '../../support/token/verify-later.ts'
 import { finished, pass, sleep, World } from './world.ts'
 
-const ten = (family) => Array.from({ length: 10 }, (_, at) => `${family}:${at}`)
+const ten = (template) => Array.from({ length: 10 }, (_, at) => `${template}:${at}`)
 const live = (views) => () => views.every(({ status }) => status === 'live')
 const open = (page, ...names) => names.map((name) => page.open(name))
 const enter = (page, name) => [page.open(name), page.client.presence(name)]

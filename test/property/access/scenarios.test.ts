@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest'
 import { loginText, TEXTS } from '../../../web/bindings/store/error-text.ts'
 import { finished, pass, sleep, World } from './world.ts'
 
-const names = (count, family = 'order') =>
-  Array.from({ length: count }, (_, at) => `${family}:${at + 1}`)
+const names = (count, template = 'order') =>
+  Array.from({ length: count }, (_, at) => `${template}:${at + 1}`)
 const statusesOf = (...pages) => [
   ...new Set(pages.flatMap(({ views }) => [...views.values()].map(({ status }) => status))),
 ]
@@ -319,7 +319,7 @@ test('a channel that is reopened during a request without it is not lost to that
 })
 
 describe('guests', () => {
-  test('each have one id, across tokens and reloads, and only their own families', async () => {
+  test('each have one id, across tokens and reloads, and only their own templates', async () => {
     const world = new World({ guests: true, directives: { 'ws-max-connections-per-user': '32' } })
     const pages = Array.from({ length: 40 }, () => world.page(null))
     for (const page of pages) page.open('score:1')

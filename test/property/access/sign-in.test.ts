@@ -5,8 +5,8 @@ import { SignedOutError } from '../../../web/client/index.ts'
 import { tokenFor } from '../../support/token/tokens.ts'
 import { finished, pass, World } from './world.ts'
 
-const names = (count, family = 'order') =>
-  Array.from({ length: count }, (_, at) => `${family}:${at + 1}`)
+const names = (count, template = 'order') =>
+  Array.from({ length: count }, (_, at) => `${template}:${at + 1}`)
 
 /** A page that has loaded signed out, and has subscribed. Its user has signed in since. */
 async function afterSignIn() {

@@ -82,8 +82,8 @@ test("a tab does not inherit another's denial of a publish", async () => {
 
 test("one tab's denied channels leave room for another's, which can all be given up at once", async () => {
   const { world, pages } = await start()
-  const open = (page, family, length) =>
-    Array.from({ length }, (_, at) => page.open(`${family}:n${at}`).statuses)
+  const open = (page, template, length) =>
+    Array.from({ length }, (_, at) => page.open(`${template}:n${at}`).statuses)
   for (let at = 0; at < 200; at++) world.forbidden.add(`ann order:n${at}`)
   open(pages[0], 'order', 200)
   await pass(10)

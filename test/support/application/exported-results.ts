@@ -31,7 +31,7 @@ const WITH_CHANNELS = `import { channels } from './channels.js'\n`
 const DECLARED = 'channels: typeof channels'
 const TYPED = `client: import('respcast/client').RespcastClient<{ [name: string]: { at: string } | number }>`
 const NAMES = ['inbox', 'board', 'chat', 'doc', 'room', 'job']
-  .map((family) => `'${family}:1'`)
+  .map((template) => `'${template}:1'`)
   .concat(`given as 'inbox:1' | 'board:1' | 'chat:1'`, 'given as `board:${number}`')
 
 /** One row for each kind of declared channel. */

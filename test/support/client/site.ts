@@ -7,7 +7,7 @@ import { prepareOperations } from '../../../server/api/run.ts'
 import { CLOSES, closeWith } from '../../../server/client/close.ts'
 import { createCore } from '../../../server/core.ts'
 import { connectWebSocket } from '../../../server/transport/reception.ts'
-import { familiesOf } from '../../../server/library/channels/family.ts'
+import { templatesOf } from '../../../server/library/channels/template.ts'
 import { defineChannels } from '../../../server/library/index.ts'
 import { IssueClock } from '../../../server/library/issue-clock.ts'
 import { tokenIssuer } from '../../../server/library/token-issuer.ts'
@@ -93,10 +93,10 @@ export class Site {
     this.#directives = directives
     this.#coreParts = coreParts
     const check =
-      (family) =>
+      (template) =>
       (user, { id }) =>
-        this.#check(user, `${family}:${id}`)
-    const families = familiesOf(
+        this.#check(user, `${template}:${id}`)
+    const templates = templatesOf(
       defineChannels({
         'doc:{id}': { history: true, subscribe: check('doc') },
         'order:{id}': { subscribe: check('order') },
@@ -118,7 +118,7 @@ export class Site {
           (...call) => invokeInProcess(this.core)(...call),
           () => time.cutoffMs(),
         ),
-        route: tokenRouteMethod({ issuer, families, warn() {} })({
+        route: tokenRouteMethod({ issuer, templates, warn() {} })({
           user: ({ user }) => user,
           ...route,
         }),

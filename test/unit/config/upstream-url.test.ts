@@ -8,7 +8,7 @@ test.each([
   ['redis://default:canary@host:6379/1', undefined, 'canary', 'default/1'],
   ['rediss://:canary@host/0', undefined, 'canary', 'default'],
   ['valkeys://a%40b:canary%2F%3a@host/', 'a@b', 'canary/:', 'default'],
-  ['redis://app:canary@/?#:%x@host?family=0', 'app', 'canary@/?#:%x', 'default'],
+  ['redis://app:canary@/?#:%x@host?template=0', 'app', 'canary@/?#:%x', 'default'],
   ['redis+sentinel://app:canary@host/main', 'app', 'canary', 'default'],
 ])('%s works as given, and its password is not shown', (url, user, password, namespace) => {
   const config = new Config(

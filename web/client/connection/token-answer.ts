@@ -117,9 +117,9 @@ export class TokenAnswer {
   isDeclared(trait: 'plain' | 'bytes', name: string): boolean {
     if (!this.status[trait]) return false
     const segments = name.split(':')
-    const matches = (family: readonly string[]): boolean =>
-      family.length === segments.length &&
-      family.every((part, at) => part === '*' || part === segments[at])
+    const matches = (template: readonly string[]): boolean =>
+      template.length === segments.length &&
+      template.every((part, at) => part === '*' || part === segments[at])
     return wordsOf(this.status[trait]).some((glob) => matches(glob.split(':')))
   }
 

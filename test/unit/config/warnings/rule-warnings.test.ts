@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { checkHookPattern, ruleWarnings } from '../../../../server/config/warnings/rule-warnings.ts'
-import { familiesOf } from '../../../../server/library/channels/family.ts'
+import { templatesOf } from '../../../../server/library/channels/template.ts'
 import { defineChannels } from '../../../../server/library/index.ts'
 import { configOf, configOfFile } from '../support.ts'
 
@@ -112,7 +112,7 @@ describe('a channel permission of a user line', () => {
 })
 
 describe('the pattern of onPublish', () => {
-  const families = familiesOf(defineChannels({ 'room:{id}': {}, 'room:{id}:chat': {} }))
+  const templates = templatesOf(defineChannels({ 'room:{id}': {}, 'room:{id}:chat': {} }))
 
   test.each([
     ['room:{id}', ['room:{id}'], 'never applies'],
@@ -128,7 +128,7 @@ describe('the pattern of onPublish', () => {
     ['room:[]', [], 'character class|matches no channel'],
     ['\ud83d*', [], 'lone surrogate'],
   ])('%j after %j is an error', (pattern, earlier, text) => {
-    expect(() => checkHookPattern(pattern, earlier, families)).toThrow(
+    expect(() => checkHookPattern(pattern, earlier, templates)).toThrow(
       expect.objectContaining({ code: 'ERR_CONFIG', message: expect.stringMatching(text) }),
     )
   })
@@ -143,7 +143,7 @@ describe('the pattern of onPublish', () => {
     ['orders:{eu}:*', []],
     [String.raw`orders:\{id\}`, []],
   ])('%j after %j can run', (pattern, earlier) => {
-    expect(() => checkHookPattern(pattern, earlier, families)).not.toThrow()
+    expect(() => checkHookPattern(pattern, earlier, templates)).not.toThrow()
   })
 
   test('without declared channels, braces may be a hash tag', () => {

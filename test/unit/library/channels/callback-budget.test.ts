@@ -9,7 +9,7 @@ let hung
 const hang = (user, _parameters, { signal } = {}) =>
   new Promise((end) => hung.push({ user, signal, end }))
 const pass = (seconds) => vi.advanceTimersByTimeAsync(seconds * 1000)
-const names = (family, count) => Array.from({ length: count }, (_, at) => `${family}:${at}`)
+const names = (template, count) => Array.from({ length: count }, (_, at) => `${template}:${at}`)
 
 beforeEach(() => {
   hung = []
@@ -47,7 +47,7 @@ const crowd = (options) =>
   )
 
 test.each([32, 100])(
-  'with concurrency %s, a family that hangs holds at most half, also after its timeouts, and others work',
+  'with concurrency %s, a template that hangs holds at most half, also after its timeouts, and others work',
   async (concurrency) => {
     void crowd({ concurrency })
     await pass(6)
@@ -72,7 +72,7 @@ test.each([undefined, 8])(
   },
 )
 
-test("one user's requests leave room for another user in the same family", async () => {
+test("one user's requests leave room for another user in the same template", async () => {
   for (const _ of names('request', 20)) void ask('eve', names('a', 256))
   await pass(0)
   expect(await granted(ask('ann', names('a', 20), works))).toEqual(names('a', 20))
@@ -102,13 +102,13 @@ test('a page that waits for a channel goes before an earlier refresh', async () 
   expect(hung.map(({ user }) => user)).toEqual(['eve', 'ann'])
 })
 
-test('a family recovers although its callbacks never end', async () => {
+test('a template recovers although its callbacks never end', async () => {
   void crowd({ concurrency: 32 })
   await pass(31)
   expect(await granted(ask('ann', names('a', 3), works))).toEqual(names('a', 3))
 })
 
-test('a family that hangs for a day keeps a bounded number of its callbacks', async () => {
+test('a template that hangs for a day keeps a bounded number of its callbacks', async () => {
   const start = vi.spyOn(Lane.prototype, 'start')
   for (const user of names('user', 1440)) {
     void ask(user, ['a:1'])

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { familiesOf, matchChannel } from '../../../../server/library/channels/family.ts'
+import { templatesOf, matchChannel } from '../../../../server/library/channels/template.ts'
 import { historyRules } from '../../../../server/library/channels/rules.ts'
 import { createBackend, defineChannels, payload } from '../../../../server/library/index.ts'
 
@@ -34,7 +34,7 @@ test('a backend takes only the result of defineChannels', () => {
   expect(() => createBackend({ channels: { news: {} } })).toThrow('defineChannels()')
 })
 
-const families = familiesOf(
+const templates = templatesOf(
   defineChannels({
     'order:{id}': { history: { count: 5, sender: true, age: undefined } },
     'order:{id}:items': { history: true },
@@ -61,11 +61,11 @@ test.each([
   ['order:\ud800', undefined],
   [`order:${'*'.repeat(126)}`, undefined],
 ])('the parameters of %j are %j', (name, parameters) => {
-  expect(matchChannel(families, name)?.parameters).toEqual(parameters)
+  expect(matchChannel(templates, name)?.parameters).toEqual(parameters)
 })
 
 test('no history rule takes the channels of a longer template', () => {
-  expect([...historyRules(families).values()].map((words) => words.join(' '))).toEqual([
+  expect([...historyRules(templates).values()].map((words) => words.join(' '))).toEqual([
     'order:*:items',
     'order:*:typing count 0',
     'order:* count 5 sender yes',

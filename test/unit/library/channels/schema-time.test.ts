@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { familiesOf } from '../../../../server/library/channels/family.ts'
+import { templatesOf } from '../../../../server/library/channels/template.ts'
 import { SchemaTimeError } from '../../../../server/library/channels/schema-time.ts'
 import { validating } from '../../../../server/library/channels/validating.ts'
 import { defineChannels } from '../../../../server/library/index.ts'
@@ -27,7 +27,7 @@ function application(work, hook = () => undefined) {
     return done ? done.then(() => ({ value })) : { value }
   }
   const schema = { '~standard': { version: 1, validate } }
-  const check = validating(familiesOf(defineChannels({ room: { schema } })), hook)
+  const check = validating(templatesOf(defineChannels({ room: { schema } })), hook)
   return (sub, value) =>
     check({ channel: 'room', payload: `${value}`, user: `jwt:${sub}`, sub }).then(
       () => 'passed',

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { familiesOf } from '../../../../server/library/channels/family.ts'
+import { templatesOf } from '../../../../server/library/channels/template.ts'
 import { checkSetupOnce } from '../../../../server/library/channels/setup-check.ts'
 import { BackendError, defineChannels, payload } from '../../../../server/library/index.ts'
 
@@ -14,11 +14,11 @@ const answers = (verdict) => async () => ({ verdicts: [verdict] })
 
 /** Uses a backend for half an hour. */
 async function reportsOf(methods, definition = { schema: payload(), publish: () => true }) {
-  const families = familiesOf(defineChannels({ 'room:{id}': definition }))
+  const templates = templatesOf(defineChannels({ 'room:{id}': definition }))
   const all = { history: fails('NOHISTORY'), token: async () => 'token', ...methods }
   const reports = []
   for (let minute = 0; minute < 30; minute++) {
-    checkSetupOnce(families, all, (text) => reports.push(text))
+    checkSetupOnce(templates, all, (text) => reports.push(text))
     await vi.advanceTimersByTimeAsync(60_000)
   }
   return reports

@@ -17,7 +17,7 @@ function start() {
   return { subscribe, route, ask }
 }
 
-test('a guest gets only the families with guests, whose callbacks get the request', async () => {
+test('a guest gets only the templates with guests, whose callbacks get the request', async () => {
   const { subscribe, route } = start()
   const request = tokenRequest(['open', 'closed'], '')
   expect(claimsOf(await (await route(request)).text()).respcast).toEqual({ subscribe: ['open'] })

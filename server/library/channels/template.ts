@@ -13,8 +13,8 @@ export type Check = (
 ) => unknown
 
 /** The channels of one template. */
-export interface Family {
-  readonly template: string
+export interface Template {
+  readonly text: string
   /** Between the colons: literal text, or `{name}`. */
   readonly segments: readonly string[]
   /** With `*` for each parameter. It also matches names with more segments. */
@@ -32,12 +32,12 @@ export interface Family {
 }
 
 /** Registered, because a process can load the package twice. */
-export const FAMILIES = Symbol.for('respcast.channels')
+export const TEMPLATES = Symbol.for('respcast.channels')
 
 /** Reads the option `channels`. @throws {BackendError} */
-export function familiesOf(channels: unknown): readonly Family[] {
-  const families = (channels as { [FAMILIES]?: readonly Family[] } | null)?.[FAMILIES]
-  if (families) return families
+export function templatesOf(channels: unknown): readonly Template[] {
+  const templates = (channels as { [TEMPLATES]?: readonly Template[] } | null)?.[TEMPLATES]
+  if (templates) return templates
   throw badSetting('channels', 'must be the result of defineChannels() from respcast/backend')
 }
 
@@ -47,27 +47,27 @@ export function isParameter(segment: string): boolean {
 
 /** A declared name. */
 export interface Match {
-  readonly family: Family
+  readonly template: Template
   readonly parameters: Record<string, string>
 }
 
-/** Finds the family of a name. A name that a token could not hold has none. */
-export function matchChannel(families: readonly Family[], name: string): Match | undefined {
+/** Finds the template of a name. A name that a token could not hold has none. */
+export function matchChannel(templates: readonly Template[], name: string): Match | undefined {
   const values = name.split(':')
-  const family = families.find(
+  const template = templates.find(
     ({ segments }) =>
       segments.length === values.length &&
       segments.every((each, at) => (isParameter(each) ? values[at] !== '' : values[at] === each)),
   )
-  if (!family || plainName(escapeGlob(name), MAX_PATTERN_BYTES) === undefined) return undefined
+  if (!template || plainName(escapeGlob(name), MAX_PATTERN_BYTES) === undefined) return undefined
   const parameters: [string, string][] = []
-  for (const [at, segment] of family.segments.entries()) {
+  for (const [at, segment] of template.segments.entries()) {
     if (!isParameter(segment)) continue
-    const value = family.encoded ? decoded(values[at] as string) : values[at]
+    const value = template.encoded ? decoded(values[at] as string) : values[at]
     if (value === undefined) return undefined
     parameters.push([segment.slice(1, -1), value])
   }
-  return { family, parameters: Object.fromEntries(parameters) }
+  return { template, parameters: Object.fromEntries(parameters) }
 }
 
 /** Accepts one spelling of each value. With two, a page could be live on a channel that the backend never publishes to. */
@@ -81,17 +81,17 @@ function decoded(segment: string): string | undefined {
 }
 
 /** A name up to its first parameter, such as `org:7` of `org:7:doc:1`. That is where applications usually put the tenant. */
-export function tenantOf(name: string, { family }: Match): string {
-  return name.split(':', family.segments.findIndex(isParameter) + 1).join(':') || name
+export function tenantOf(name: string, { template }: Match): string {
+  return name.split(':', template.segments.findIndex(isParameter) + 1).join(':') || name
 }
 
-/** A name of a family. */
-export function sampleOf({ glob }: Family): string {
+/** A name of a template. */
+export function sampleOf({ glob }: Template): string {
   return glob.replaceAll('*', 'sample')
 }
 
-/** Says why a name has no family. */
-export function noFamilyText(families: readonly Family[]): string {
-  const templates = families.map(({ template }) => template).join(', ')
-  return `matches no declared channel (${templates}). A parameter has no colon or white space, and a name at most ${MAX_PATTERN_BYTES} bytes. For other ids, declare encoded: true, and use encodeURIComponent(id) in every name`
+/** Says why a name has no template. */
+export function noTemplateText(templates: readonly Template[]): string {
+  const texts = templates.map(({ text }) => text).join(', ')
+  return `matches no declared channel (${texts}). A parameter has no colon or white space, and a name at most ${MAX_PATTERN_BYTES} bytes. For other ids, declare encoded: true, and use encodeURIComponent(id) in every name`
 }
