@@ -32,12 +32,12 @@ import { listenTcp, type Listener, type TcpEndpoint } from './transport/tcp.ts'
  */
 const HTTP_BACKLOG = 65_535
 
-/** Options of a gateway. */
-interface GatewayParts {
+/** Options of a server. */
+interface ServerParts {
   readonly config: Config
   readonly log: Logger
   readonly clock?: Clock
-  /** SHUTDOWN was called, or a drain is over; the default stops the gateway. */
+  /** SHUTDOWN was called, or a drain is over; the default stops the server. */
   readonly onShutdown?: () => void
   /** A port of 0 is any free port instead of none: for tests and for embedding. */
   readonly anyPort?: boolean
@@ -48,7 +48,7 @@ interface GatewayParts {
   readonly sockets?: InheritedSockets | undefined
   /** The limit of open files; the default asks the system. */
   readonly openFiles?: number
-  /** Set if this gateway is one of several `workers`. */
+  /** Set if this server is one of several `workers`. */
   readonly worker?: WorkerLink
   /** By default in `dir`. */
   readonly state?: StateFiles
@@ -56,8 +56,8 @@ interface GatewayParts {
   readonly isJob?: boolean
 }
 
-/** Addresses of a started gateway. */
-export interface GatewayAddresses {
+/** Addresses of a started server. */
+export interface ServerAddresses {
   /** RESP over TCP and TLS, and Unix sockets. */
   readonly resp: readonly Listener[]
   /** Ports of the HTTP listeners; undefined where one is off. */
@@ -89,7 +89,7 @@ const SOCKET_NAMES = {
 const NO_SOCKETS: InheritedSockets = { resp: [], http: [], admin: [] }
 
 /** The whole server: the core and its listeners, and the order in which they start and stop. */
-export class Gateway {
+export class RespcastServer {
   readonly core: Core
   readonly shutdown: Shutdown
   readonly #clock: Clock
@@ -114,7 +114,7 @@ export class Gateway {
   #stopping: Promise<void> | undefined
 
   /** @throws RespcastError The configuration cannot be used. */
-  constructor(parts: GatewayParts) {
+  constructor(parts: ServerParts) {
     const { config, log } = parts
     this.#clock = parts.clock ?? systemClock
     this.#log = log
@@ -152,7 +152,7 @@ export class Gateway {
    *
    * @throws RespcastError `ERR_LISTEN` names the port, the directive and the remedy; `ERR_CONFIG` a key file.
    */
-  async start(): Promise<GatewayAddresses> {
+  async start(): Promise<ServerAddresses> {
     try {
       await this.loadTracing()
       await this.core.start()

@@ -1,5 +1,5 @@
 import { systemClock } from '../base/clock.ts'
-import { Gateway } from '../gateway.ts'
+import { RespcastServer } from '../gateway.ts'
 import { takeInheritedSockets } from '../transport/inherited-sockets.ts'
 import type { Logger, OpenLog } from '../base/log.ts'
 import { logValueWarnings } from '../config/warnings/value-warnings.ts'
@@ -62,34 +62,34 @@ async function run(
   let end: () => void = () => {}
   const ended = new Promise<void>((resolve) => (end = resolve))
   const sockets = takeInheritedSockets(process.env, process.pid)
-  const gateway = new Gateway({ config, log, sockets, onShutdown: () => end() })
+  const respcast = new RespcastServer({ config, log, sockets, onShutdown: () => end() })
   // The start removes the snapshot, so a signal must not end the process before it is saved again.
   const isSaving = savesHistory(config)
-  if (isSaving) stopOnSignals(log, gateway, end)
-  const addresses = await gateway.start()
+  if (isSaving) stopOnSignals(log, respcast, end)
+  const addresses = await respcast.start()
   if (isClosedToBrowsers(config)) log.warn(CLOSED_TO_BROWSERS)
   let removePidFile
   try {
     removePidFile = writePidFile(config, log)
   } catch (error) {
-    await gateway.stop()
+    await respcast.stop()
     throw error
   }
-  if (!isSaving) stopOnSignals(log, gateway, end)
+  if (!isSaving) stopOnSignals(log, respcast, end)
   // A terminal that is closed does not end a server, as with Redis.
   process.on('SIGHUP', () => {
     reopen()
     reloadConfiguration(config, log)
-    void gateway.core.aclFile.reportEdits()
+    void respcast.core.aclFile.reportEdits()
   })
   await announce(configuration, output, addresses)
   await ended
-  await stopInTime(gateway)
+  await stopInTime(respcast)
   removePidFile()
   log.info('stopped')
 }
 
-function stopOnSignals(log: Logger, { core }: Gateway, end: () => void): void {
+function stopOnSignals(log: Logger, { core }: RespcastServer, end: () => void): void {
   const onSignal = shutdownHandler(log, core, end)
   process.on('SIGTERM', onSignal)
   process.on('SIGINT', onSignal)

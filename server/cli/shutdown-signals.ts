@@ -1,6 +1,6 @@
 import type { Logger } from '../base/log.ts'
 import type { Core } from '../core.ts'
-import type { Gateway } from '../gateway.ts'
+import type { RespcastServer } from '../gateway.ts'
 
 /**
  * Returns the handler of SIGTERM and SIGINT. The first signal drains or calls `end`, the second calls `end`, and the third exits the
@@ -22,11 +22,11 @@ export function shutdownHandler(
   }
 }
 
-/** Stops a gateway, or gives up after `stop-timeout`. The process has to exit afterwards. */
-export function stopInTime(gateway: Gateway): Promise<void> {
-  const { clock, config, locks, log, snapshot } = gateway.core
+/** Stops a server, or gives up after `stop-timeout`. The process has to exit afterwards. */
+export function stopInTime(respcast: RespcastServer): Promise<void> {
+  const { clock, config, locks, log, snapshot } = respcast.core
   const seconds = config.integer('stop-timeout')
-  if (seconds === 0) return gateway.stop()
+  if (seconds === 0) return respcast.stop()
   return new Promise((resolve, reject) => {
     const timer = clock.after(seconds * 1000, () => {
       log.warn(
@@ -37,7 +37,7 @@ export function stopInTime(gateway: Gateway): Promise<void> {
       locks.release()
       resolve()
     })
-    gateway
+    respcast
       .stop()
       .finally(() => timer.cancel())
       .then(resolve, reject)

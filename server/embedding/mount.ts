@@ -7,7 +7,7 @@ import type { LoadedConfig } from '../config/load.ts'
 import { Config } from '../config/store.ts'
 import { logValueWarnings } from '../config/warnings/value-warnings.ts'
 import { shown, type LineLog, type Logger } from '../base/log.ts'
-import { Gateway } from '../gateway.ts'
+import { RespcastServer } from '../gateway.ts'
 import { ROUTE_NAMES } from '../http/route-names.ts'
 import { declaredIn, generatedSecretOf, withSecret } from './channels.ts'
 import { checkEmbeddable, hasRedisPort, jobConfigOf, loadedConfigOf } from './config.ts'
@@ -28,7 +28,7 @@ import { saveWith, stopAtSignal, stopWith } from './start/stop.ts'
 interface Mounted {
   /** To be called once the application has added its publish hooks. Messages of token sessions wait for that. */
   readonly endRegistration: (isOverdue?: boolean) => void
-  readonly gateway: Gateway
+  readonly respcast: RespcastServer
   /** The caller reports the application's server to it. */
   readonly starter: Starter
 }
@@ -43,7 +43,7 @@ interface Parts {
 }
 
 /**
- * Creates a gateway, and adds its routes and `app.respcast` to a Fastify instance.
+ * Creates a server, and adds its routes and `app.respcast` to a Fastify instance.
  *
  * @param slowClose Why closing may be slow, and the remedy.
  */
@@ -62,7 +62,7 @@ export async function mount(
   const state = testing ? noStateFiles(log) : stateFilesOf(config, log)
   const parts = { loaded, config, log, visibleLog, state }
   const { config: running, unsafe } = exposureOf(loaded)
-  const gateway = new Gateway({
+  const respcast = new RespcastServer({
     config: running,
     log,
     state,
@@ -76,14 +76,14 @@ export async function mount(
       return starter.stop()
     })
   if (options.log === undefined) {
-    gateway.core.hooks.logTo(visibleLogOf(app))
-    gateway.core.snapshot.log = visibleLogOf(app)
+    respcast.core.hooks.logTo(visibleLogOf(app))
+    respcast.core.snapshot.log = visibleLogOf(app)
   }
   // The RESP port opens before the application can call `onPublish`.
-  const endRegistration = gateway.core.hooks.beginRegistration()
-  await gateway.loadTracing()
-  const starter: Starter = decorate(app, gateway, parts, options)
-  const { core, keepAlive, tracing } = gateway
+  const endRegistration = respcast.core.hooks.beginRegistration()
+  await respcast.loadTracing()
+  const starter: Starter = decorate(app, respcast, parts, options)
+  const { core, keepAlive, tracing } = respcast
   await app.register(respcastPlugin, {
     core,
     keepAlive,
@@ -93,35 +93,35 @@ export async function mount(
     ...(prefix && { prefix }),
   })
   const requests = new HostRequests(app.server)
-  stopWith(app, gateway, starter, requests)
-  if (savesHistory(config)) saveWith(app, gateway, starter, slowClose)
+  stopWith(app, respcast, starter, requests)
+  if (savesHistory(config)) saveWith(app, respcast, starter, slowClose)
   if (signals && (savesHistory(config) || config.text('upstream') !== ''))
-    stopAtSignal(app, gateway, starter, requests)
+    stopAtSignal(app, respcast, starter, requests)
   if (app.server.listening) starter.noteServer()
   // These have clients without an HTTP server.
   if (testing || options.anyPort || hasRedisPort(config)) starter.start()
-  return { endRegistration, gateway, starter }
+  return { endRegistration, respcast, starter }
 }
 
 /** Adds `app.respcast`. @returns What its calls go through. */
 function decorate(
   app: FastifyInstance,
-  gateway: Gateway,
+  respcast: RespcastServer,
   parts: Parts,
   options: EmbedOptions,
 ): Starter {
   const { config, visibleLog } = parts
   const templates = declaredIn(options)
-  const methods = handleOf(gateway.core, gateway.tracing, visibleLog, templates)
+  const methods = handleOf(respcast.core, respcast.tracing, visibleLog, templates)
   const starter = new Starter({
-    gateway,
+    respcast,
     methods,
     log: visibleLog,
-    start: () => startWithState(gateway, parts),
+    start: () => startWithState(respcast, parts),
     job: config.text('upstream') === '' ? undefined : jobGatewayOf(parts, options),
   })
   const report = throttled((text, cause) => {
-    const isHidden = gateway.core.config.boolean('hide-user-data-from-log')
+    const isHidden = respcast.core.config.boolean('hide-user-data-from-log')
     visibleLog.warn({ cause: shown(String(cause), isHidden) }, text)
   })
   const deferred = {
@@ -129,7 +129,7 @@ function decorate(
     // A configured secret is no part of the state.
     ...(generatedSecretOf(config) === undefined && { token: methods.token }),
   }
-  const reportLoss = lossReportOf(gateway.core, visibleLog)
+  const reportLoss = lossReportOf(respcast.core, visibleLog)
   // The application states the type: see `Register`.
   const typed = templates ? withChannels(deferred, templates, reportLoss) : deferred
   app.decorate('respcast', typed as typeof deferred)
@@ -137,7 +137,7 @@ function decorate(
 }
 
 async function startWithState(
-  gateway: Gateway,
+  respcast: RespcastServer,
   { loaded, config, log, visibleLog, state }: Parts,
 ): Promise<void> {
   await state.claim()
@@ -145,19 +145,19 @@ async function startWithState(
   const generated = tokenLog && generatedSecretOf(config)
   // Before the start, which creates the token log.
   const stored = generated && storedSecret(tokenLog, log)
-  await gateway.start()
-  if (stored) gateway.core.config.reload(withSecret(loaded, stored))
+  await respcast.start()
+  if (stored) respcast.core.config.reload(withSecret(loaded, stored))
   else if (generated) storeSecret(tokenLog, generated, log)
-  await keepAdminOpen(gateway, visibleLog)
+  await keepAdminOpen(respcast, visibleLog)
 }
 
 function jobGatewayOf({ log, visibleLog }: Parts, options: EmbedOptions): JobGateway {
   return new JobGateway(async () => {
     const config = jobConfigOf(options)
     const state = noStateFiles(log)
-    const gateway = new Gateway({ config, log, state, withoutHttp: true, isJob: true })
-    await gateway.start()
-    const methods = handleOf(gateway.core, gateway.tracing, visibleLog, declaredIn(options))
-    return { gateway, methods }
+    const respcast = new RespcastServer({ config, log, state, withoutHttp: true, isJob: true })
+    await respcast.start()
+    const methods = handleOf(respcast.core, respcast.tracing, visibleLog, declaredIn(options))
+    return { respcast, methods }
   })
 }

@@ -4,7 +4,7 @@ import type { Server } from 'node:http'
 import { sleep } from '../base/clock.ts'
 import { RespcastError } from '../base/errors.ts'
 import { Config } from '../config/store.ts'
-import type { Gateway } from '../gateway.ts'
+import type { RespcastServer } from '../gateway.ts'
 import type { RespcastMethods } from './handle.ts'
 import { visibleLogOf } from './host/log.ts'
 import { replaceViteInstance } from './host/vite.ts'
@@ -37,7 +37,7 @@ const SLOW_CLOSE =
 /** A Respcast that is mounted. Its `starter` knows whether it runs. */
 export interface Running {
   readonly methods: RespcastMethods
-  readonly gateway: Gateway
+  readonly respcast: RespcastServer
   readonly starter: Starter
   readonly stop: Stop
 }
@@ -51,7 +51,7 @@ export async function runOn(server: Server, options: AttachOptions): Promise<Run
   divertRequests(app)
   const started = start()
   const settled = started.then(
-    ({ gateway }) => gateway.shutdown,
+    ({ respcast }) => respcast.shutdown,
     () => undefined,
   )
   const stop: Stop = options.testing
@@ -60,12 +60,12 @@ export async function runOn(server: Server, options: AttachOptions): Promise<Run
         log.error({ reason: String(error) }, 'failed to stop'),
       )
 
-  async function start(): Promise<Pick<Running, 'gateway' | 'starter'>> {
+  async function start(): Promise<Pick<Running, 'respcast' | 'starter'>> {
     // `listen(port, host)` binds a tick later. With the address known, an unsafe configuration fails here and not in an event.
     await sleep(0)
     const { prefix = DEFAULT_PREFIX } = options
     if (!options.testing) await replaceViteInstance(config.path('dir'), { server, close: stop })
-    const { endRegistration, gateway, starter } = await mount(
+    const { endRegistration, respcast, starter } = await mount(
       app,
       { ...options, prefix },
       SLOW_CLOSE,
@@ -82,7 +82,7 @@ export async function runOn(server: Server, options: AttachOptions): Promise<Run
     await app.ready()
     if (server.listening) onListening()
     else server.once('listening', onListening)
-    return { gateway, starter }
+    return { respcast, starter }
   }
 
   try {

@@ -8,7 +8,7 @@ import { logTo } from '../../server/base/log.ts'
 import { init } from '../../server/cli/starter/init.ts'
 import { loadConfig } from '../../server/config/load.ts'
 import { Config } from '../../server/config/store.ts'
-import { Gateway } from '../../server/gateway.ts'
+import { RespcastServer } from '../../server/gateway.ts'
 import { loadDebug } from '../../web/client/debug/load-debug.ts'
 import { connect, type ConnectOptions, type RespcastClient } from '../../web/client/index.ts'
 import { ENVIRONMENT } from '../support/client/browser-client.ts'
@@ -205,7 +205,7 @@ class Project {
     this.#configure(directives)
     const config = new Config(loadConfig({ argv: ['respcast.conf'], env: {}, cwd: this.dir }))
     const log = logTo('notice', { write: (line) => void (this.outputs['server log'] += line) })
-    const gateway = new Gateway({ config, log, clock })
+    const gateway = new RespcastServer({ config, log, clock })
     await gateway.start()
     open.onEnd(() => gateway.stop())
   }

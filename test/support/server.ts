@@ -5,7 +5,7 @@ import { systemClock, type Clock } from '../../server/base/clock.ts'
 import { loadConfig } from '../../server/config/load.ts'
 import { Config } from '../../server/config/store.ts'
 import type { Core } from '../../server/core.ts'
-import { Gateway } from '../../server/gateway.ts'
+import { RespcastServer } from '../../server/gateway.ts'
 import { openLog, silentLog } from '../../server/base/log.ts'
 import { mintToken, type TokenRequest } from '../../server/token/mint.ts'
 import { argvOf, type Directives } from './core/settings.ts'
@@ -30,7 +30,7 @@ export const TEST_SECRET = Buffer.from('0123456789abcdef0123456789abcdef-test')
 /** A server that runs in this process, on ports of its own. */
 export interface TestGateway {
   readonly core: Core
-  readonly gateway: Gateway
+  readonly gateway: RespcastServer
   /** RESP port on 127.0.0.1. */
   readonly port: number
   readonly httpPort: number
@@ -68,7 +68,7 @@ export async function startServer(options: ServerOptions = {}): Promise<TestGate
   const clock = options.clock ?? systemClock
   const log =
     options.logFile === undefined ? silentLog() : openLog('debug', options.logFile, systemClock).log
-  const gateway = new Gateway({ config, log, clock, anyPort: true })
+  const gateway = new RespcastServer({ config, log, clock, anyPort: true })
   const { resp, http = 0, admin = 0 } = await gateway.start()
   return {
     core: gateway.core,

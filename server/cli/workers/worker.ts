@@ -7,7 +7,7 @@ import { configuredFiles } from '../../config/files.ts'
 import type { Settings } from '../../config/settings.ts'
 import { asksForWorkers } from '../../config/workers.ts'
 import type { Core } from '../../core.ts'
-import { Gateway } from '../../gateway.ts'
+import { RespcastServer } from '../../gateway.ts'
 import { workerPath } from '../../storage/worker-path.ts'
 import { readConfig, reloadConfiguration } from '../configuration.ts'
 import { shutdownHandler, stopInTime } from '../shutdown-signals.ts'
@@ -62,9 +62,9 @@ async function serveAssignment(argv: readonly string[], assignment: Assignment):
     endAll: (type) => void send({ type }),
   }
   const parts = { config, log, worker, sockets: { ...sockets, admin: [] }, onShutdown: end }
-  const gateway = new Gateway(parts)
-  const { core } = gateway
-  const addresses = await gateway.start()
+  const respcast = new RespcastServer(parts)
+  const { core } = respcast
+  const addresses = await respcast.start()
 
   const shutDown = shutdownHandler(log, core, end)
   let hasSignal = false
@@ -104,7 +104,7 @@ async function serveAssignment(argv: readonly string[], assignment: Assignment):
   })
   await send({ type: 'ready', addresses })
   await ended
-  await stopInTime(gateway)
+  await stopInTime(respcast)
 }
 
 /** Settles when the message is written, or the primary is gone. */

@@ -168,7 +168,7 @@ export class Host {
   async #restartIfUnsafe(): Promise<void> {
     const { instance } = this
     const running = await instance?.mounted.catch(() => undefined)
-    const isUnsafe = running?.gateway.core.config.source('http-bind').kind === 'default'
+    const isUnsafe = running?.respcast.core.config.source('http-bind').kind === 'default'
     if (!isUnsafe || this.instance !== instance) return
     this.#enter(IDLE)
     this.#use()

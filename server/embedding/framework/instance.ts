@@ -35,11 +35,11 @@ export class Instance {
   }
 
   get runsHooks(): boolean {
-    return (this.running?.gateway.core.clients.hooked.size ?? 0) > 0
+    return (this.running?.respcast.core.clients.hooked.size ?? 0) > 0
   }
 
   get hidesUserData(): boolean {
-    return this.running?.gateway.core.config.boolean('hide-user-data-from-log') === true
+    return this.running?.respcast.core.config.boolean('hide-user-data-from-log') === true
   }
 
   async #mount(previous: Promise<void> | undefined): Promise<Running> {
@@ -59,9 +59,9 @@ export class Instance {
   }
 
   async #watch(listener: StartListener): Promise<void> {
-    const { gateway, starter } = await this.mounted
+    const { respcast, starter } = await this.mounted
     await starter.started
-    if (listener.hasFailedBefore) gateway.core.outageNotices.noteLoss()
+    if (listener.hasFailedBefore) respcast.core.outageNotices.noteLoss()
     listener.onRunning()
   }
 
@@ -73,14 +73,14 @@ export class Instance {
 
   /** Closes the pages, whose sockets would keep a closing server open, and admits new ones. */
   async disconnectPages(): Promise<void> {
-    await this.running?.gateway.shutdown.disconnectPages()
+    await this.running?.respcast.shutdown.disconnectPages()
   }
 
   /** Without `drained`, it does not wait for the application's requests: they may be waiting for the next instance. */
   stop(drained?: Promise<void>): void {
     const stopping = async (): Promise<void> => {
       const running = await this.mounted.catch(() => undefined)
-      if (!drained) void running?.gateway.shutdown.closePages(() => false)
+      if (!drained) void running?.respcast.shutdown.closePages(() => false)
       await running?.stop(drained)
     }
     this.stopped = stopping().catch((error) => this.#declaration.report('failed to stop', error))

@@ -1,8 +1,8 @@
-import type { Gateway } from '../../gateway.ts'
+import type { RespcastServer } from '../../gateway.ts'
 import type { RespcastMethods } from '../handle.ts'
 
 interface Started {
-  readonly gateway: Gateway
+  readonly respcast: RespcastServer
   readonly methods: RespcastMethods
 }
 
@@ -21,7 +21,7 @@ export class JobGateway {
   /** Starts it, unless that has begun. @param onJoined Also runs if it cannot start, so that calls fail with the reason. */
   join(onJoined: () => void): void {
     if (this.#started) return
-    const joined = async ({ gateway: { core } }: Started): Promise<void> => {
+    const joined = async ({ respcast: { core } }: Started): Promise<void> => {
       if (core.control.refusal) await new Promise((resolve) => core.control.onFence(resolve))
     }
     const end = (): void => {
@@ -49,6 +49,6 @@ export class JobGateway {
   /** Leaves the fleet after the calls in flight. It never rejects. */
   async stop(): Promise<void> {
     await this.settled()
-    await this.#started?.then(({ gateway }) => gateway.stop()).catch(() => undefined)
+    await this.#started?.then(({ respcast }) => respcast.stop()).catch(() => undefined)
   }
 }

@@ -7,7 +7,7 @@ import type { CallOptions } from '../../../shared/operations/methods.ts'
 import { stoppedError } from '../../api/in-process.ts'
 import { keepProcessAlive, systemClock, type Timer } from '../../base/clock.ts'
 import type { LineLog } from '../../base/log.ts'
-import type { Gateway } from '../../gateway.ts'
+import type { RespcastServer } from '../../gateway.ts'
 import type { RespcastMethods } from '../handle.ts'
 import type { JobGateway } from './job.ts'
 import { isInUse } from './state.ts'
@@ -34,25 +34,25 @@ type Phase =
   | { readonly name: 'cancelled' }
 
 interface WaitingCall {
-  /** Passes it to the gateway that takes calls now. */
+  /** Passes it to Respcast that takes calls now. */
   run(): void
   fail(error: unknown): void
 }
 
 interface StarterParts {
-  readonly gateway: Gateway
-  /** Those of that gateway. */
+  readonly respcast: RespcastServer
+  /** Those of that Respcast. */
   readonly methods: RespcastMethods
-  /** Takes the folder, and starts the gateway. It can be repeated after `ERR_DIR_IN_USE`. */
+  /** Takes the folder, and starts Respcast. It can be repeated after `ERR_DIR_IN_USE`. */
   readonly start: () => Promise<void>
   /** Undefined without an upstream. */
   readonly job: JobGateway | undefined
   readonly log: LineLog
 }
 
-/** Starts an embedded gateway when its process turns out to serve clients, and routes the application's calls until then. */
+/** Starts an embedded Respcast when its process turns out to serve clients, and routes the application's calls until then. */
 export class Starter {
-  /** Resolves when the gateway runs, and rejects with the error of a start that is not retried here. It may never settle. */
+  /** Resolves when Respcast runs, and rejects with the error of a start that is not retried here. It may never settle. */
   readonly started: Promise<void>
   /** The position before the first message. Unknown with an upstream. */
   firstPosition: string | undefined
@@ -75,7 +75,7 @@ export class Starter {
     return this.#phase.name
   }
 
-  /** Calls and requests go straight to the gateway, which answers for itself after a stop. */
+  /** Calls and requests go straight to Respcast, which answers for itself after a stop. */
   get isDirect(): boolean {
     return this.#phase.name === 'running' || this.#phase.name === 'stopped'
   }
@@ -89,22 +89,22 @@ export class Starter {
   noteServer(): void {
     if (this.#hasServer) return
     this.#hasServer = true
-    const { node, control } = this.#parts.gateway.core
+    const { node, control } = this.#parts.respcast.core
     // The other gateways report an outage if a publisher dies. Its first request may come before the next heartbeat.
     node.isPublisher = true
     if (this.#phase.name === 'running') void control.sync()
     else this.start()
   }
 
-  /** Starts the gateway, unless that has begun. */
+  /** Starts Respcast, unless that has begun. */
   start(): void {
     if (this.#phase.name !== 'dormant' || this.#stopping) return
     this.#enter({ name: 'starting' })
     const sinceMs = systemClock.monotonicMs()
-    const { gateway, job } = this.#parts
+    const { respcast, job } = this.#parts
     this.#attempt = Promise.resolve(job?.settled()).then(() => this.#try(sinceMs + FOLDER_WAIT_MS))
-    // It stays until this gateway records history, or a loop that reads through it would get a gap.
-    void Promise.allSettled([this.started.then(() => gateway.core.startup.pending)]).then(() =>
+    // It stays until Respcast records history, or a loop that reads through it would get a gap.
+    void Promise.allSettled([this.started.then(() => respcast.core.startup.pending)]).then(() =>
       job?.stop(),
     )
   }
@@ -129,19 +129,19 @@ export class Starter {
     return this.#wait(() => this.#run(run), options)
   }
 
-  /** Resolves with true when a page's request can be served, or with false if the gateway is unavailable. */
+  /** Resolves with true when a page's request can be served, or with false if Respcast is unavailable. */
   whenServing(): Promise<boolean> {
     this.noteServer()
     return this.call(() => true).catch(() => false)
   }
 
-  /** Stops the gateway in any phase. It may be called again. */
+  /** Stops Respcast in any phase. It may be called again. */
   stop(): Promise<void> {
     return (this.#stopping ??= this.#stop())
   }
 
   async #stop(): Promise<void> {
-    const { gateway, job } = this.#parts
+    const { respcast, job } = this.#parts
     await this.#attempt
     this.#retry?.cancel()
     // A job may close without awaiting its calls. With an upstream, they can still succeed.
@@ -149,18 +149,18 @@ export class Starter {
     if (this.#phase.name !== 'failed')
       this.#enter({ name: this.#phase.name === 'running' ? 'stopped' : 'cancelled' })
     await job?.stop()
-    await gateway.stop()
+    await respcast.stop()
   }
 
   async #try(patientUntilMs: number, failures = 0): Promise<void> {
-    const { gateway, start, log } = this.#parts
+    const { respcast, start, log } = this.#parts
     try {
       await start()
     } catch (error) {
       // A process with only a Redis port has nothing else to serve meanwhile.
-      if (!isInUse(error) || !this.#hasServer || gateway.core.admission.closing) {
+      if (!isInUse(error) || !this.#hasServer || respcast.core.admission.closing) {
         this.#enter({ name: 'failed', error })
-        await gateway.stop()
+        await respcast.stop()
         return this.#outcome.reject(error)
       }
       const isPatient = systemClock.monotonicMs() < patientUntilMs
@@ -173,7 +173,7 @@ export class Starter {
       })
       return
     }
-    const { config, history, outageNotices } = gateway.core
+    const { config, history, outageNotices } = respcast.core
     if (config.text('upstream') === '') this.firstPosition = formatPosition(history.head)
     // The calls that have failed meanwhile may have announced changes.
     if (this.#phase.name === 'blocked') outageNotices.noteLoss()

@@ -1,8 +1,8 @@
-// Stops an embedded gateway with its application, or with a process that ends without closing it.
+// Stops an embedded server with its application, or with a process that ends without closing it.
 
 import type { FastifyInstance } from 'fastify'
 import type { Timer } from '../../base/clock.ts'
-import type { Gateway } from '../../gateway.ts'
+import type { RespcastServer } from '../../gateway.ts'
 import { waitWhile } from '../../shutdown.ts'
 import { afterCloseHooks } from '../host/close-hooks.ts'
 import type { HostRequests } from '../host/requests.ts'
@@ -18,14 +18,14 @@ const REQUESTS_MS = 3_000
 /** Closes the pages with the application's listener, and the rest after its requests and close hooks, which may still publish. */
 export function stopWith(
   app: FastifyInstance,
-  gateway: Gateway,
+  respcast: RespcastServer,
   starter: Starter,
   requests: HostRequests,
 ): void {
   // Fastify then destroys all HTTP connections directly after `preClose`.
   const isForced = app.initialConfig.forceCloseConnections === true
   const hasOwnRequests = (): boolean => {
-    const waiting = [...gateway.core.clients.all()].filter(
+    const waiting = [...respcast.core.clients.all()].filter(
       ({ origin: { transport, listener }, blocked }) =>
         transport === 'sse' || (transport === 'api' && listener === 'public' && blocked),
     )
@@ -33,7 +33,7 @@ export function stopWith(
   }
   app.addHook('preClose', async () => {
     requests.isClosing = true
-    const closed = gateway.shutdown.closePages(() => !isForced && hasOwnRequests())
+    const closed = respcast.shutdown.closePages(() => !isForced && hasOwnRequests())
     // Otherwise the listener waits for the pages, and later hooks can end the application's own streams meanwhile.
     if (isForced) await closed
   })
@@ -46,11 +46,11 @@ export function stopWith(
 /** Saves history at `process.exit()`, and reports a close that delays the save. @param slowClose Its likely cause, and the remedy. */
 export function saveWith(
   app: FastifyInstance,
-  gateway: Gateway,
+  respcast: RespcastServer,
   starter: Starter,
   slowClose: string,
 ): void {
-  const { clock, snapshot } = gateway.core
+  const { clock, snapshot } = respcast.core
   const onExit = (): void => snapshot.saveAtExit()
   process.once('exit', onExit)
   let warning: Timer | undefined
@@ -69,16 +69,16 @@ export function saveWith(
 /** Stops in order before a signal ends a process that does not handle it. Otherwise history is lost, or peers wait for its lease. */
 export function stopAtSignal(
   app: FastifyInstance,
-  gateway: Gateway,
+  respcast: RespcastServer,
   starter: Starter,
   requests: HostRequests,
 ): void {
   const end = beforeUnhandledSignal(async () => {
-    const { config, outageNotices } = gateway.core
+    const { config, outageNotices } = respcast.core
     // A standalone server's pages reload after any restart. Those of a fleet must learn of a change that was stored and not published.
     if (config.text('upstream') !== '' && starter.isDirect) {
       requests.end()
-      void gateway.shutdown.closePages(() => requests.mayPublish)
+      void respcast.shutdown.closePages(() => requests.mayPublish)
       await waitWhile(() => requests.mayPublish, REQUESTS_MS)
       if (requests.mayPublish) outageNotices.noteLoss()
     }

@@ -4,7 +4,7 @@ import { onTestFinished } from 'vitest'
 import { silentLog } from '../../../server/base/log.ts'
 import { loadConfig } from '../../../server/config/load.ts'
 import { Config } from '../../../server/config/store.ts'
-import { Gateway } from '../../../server/gateway.ts'
+import { RespcastServer } from '../../../server/gateway.ts'
 import { folderWith } from '../../support/folder.ts'
 import { argvOf, IPV4_ONLY } from '../../support/core/settings.ts'
 import { waitUntil } from '../../support/topologies/ask-node.ts'
@@ -21,7 +21,7 @@ export async function serverForTest(
   const directives = { ...IPV4_ONLY, 'auth-failure-delay': '0' }
   const argv = [...argumentsOf(options, [0, 0, 0]), ...argvOf(directives)]
   const config = new Config(loadConfig({ argv, env, cwd: options.dir }))
-  const gateway = new Gateway({ config, log: silentLog(), anyPort: true })
+  const gateway = new RespcastServer({ config, log: silentLog(), anyPort: true })
   const { resp, http = 0, admin = 0 } = await gateway.start()
   const server = new Server([resp[0]?.port ?? 0, http, admin], () => gateway.stop())
   onTestFinished(() => server.stop())

@@ -7,7 +7,7 @@ import { silentLog } from '../../../server/base/log.ts'
 import { init } from '../../../server/cli/starter/init.ts'
 import { loadConfig } from '../../../server/config/load.ts'
 import { Config } from '../../../server/config/store.ts'
-import { Gateway } from '../../../server/gateway.ts'
+import { RespcastServer } from '../../../server/gateway.ts'
 import { mintToken } from '../../../server/token/mint.ts'
 import { connect } from '../../../web/client/index.ts'
 import { folderWith } from '../../support/folder.ts'
@@ -47,7 +47,12 @@ test("a page works with the production guide's configuration", async () => {
   const config = new Config(
     loadConfig({ argv: [join(dir, 'common.conf'), ...ports], env: {}, cwd: dir }),
   )
-  const gateway = new Gateway({ config, log: silentLog(), clock: systemClock, anyPort: true })
+  const gateway = new RespcastServer({
+    config,
+    log: silentLog(),
+    clock: systemClock,
+    anyPort: true,
+  })
   const { http, admin } = await gateway.start()
   onTestFinished(() => gateway.stop())
   await eventually(async () => (await fetch(`http://127.0.0.1:${admin}/readyz`)).status).toBe(200)

@@ -10,7 +10,7 @@ import { reloadConfiguration } from '../../../server/cli/configuration.ts'
 import { loadConfig } from '../../../server/config/load.ts'
 import { Config } from '../../../server/config/store.ts'
 import { payloadOf } from '../../../server/delivery/segment.ts'
-import { Gateway } from '../../../server/gateway.ts'
+import { RespcastServer } from '../../../server/gateway.ts'
 import { silentLog } from '../../../server/base/log.ts'
 import {
   makeCertificates,
@@ -237,7 +237,7 @@ describe('A renewed certificate', () => {
       cwd: folder,
     }
     const config = new Config(loadConfig(input))
-    const gateway = new Gateway({ config, log: silentLog(), anyPort: true })
+    const gateway = new RespcastServer({ config, log: silentLog(), anyPort: true })
     open.onEnd(() => gateway.stop())
     const { http = 0, admin = 0 } = await gateway.start()
     const names = () => Promise.all([http, admin].map(nameOf))

@@ -5,7 +5,7 @@ import { systemClock } from '../../../server/base/clock.ts'
 import { reloadConfiguration } from '../../../server/cli/configuration.ts'
 import { loadConfig } from '../../../server/config/load.ts'
 import { Config } from '../../../server/config/store.ts'
-import { Gateway } from '../../../server/gateway.ts'
+import { RespcastServer } from '../../../server/gateway.ts'
 import { mintToken } from '../../../server/token/mint.ts'
 import { RespReader } from '../../../shared/protocol/resp/reader.ts'
 import { isError, type RespValue } from '../../../shared/protocol/resp/types.ts'
@@ -48,7 +48,7 @@ export class Member {
   /** Its log since the last start. */
   lines: LogLine[] = []
   #options: MemberOptions = {}
-  #gateway: Gateway | undefined
+  #gateway: RespcastServer | undefined
   #ports = { resp: 0, http: 0, admin: 0 }
 
   constructor(name: string, link: TcpProxy) {
@@ -99,7 +99,7 @@ export class Member {
     const { log, lines } = recordedLog()
     this.lines = lines
     const clock = { ...systemClock, wallMs: () => Date.now() + skewMs }
-    this.#gateway = new Gateway({ config, log, clock, anyPort: true })
+    this.#gateway = new RespcastServer({ config, log, clock, anyPort: true })
     const { resp, http = 0, admin = 0 } = await this.#gateway.start()
     this.#ports = { resp: resp[0]?.port ?? 0, http, admin }
     if (options.isUnready !== true) await this.ready()

@@ -15,7 +15,7 @@ import { afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from
 import { WebSocket, WebSocketServer } from 'ws'
 import { z } from 'zod'
 import { attach, embed } from '../../../../server/embed.ts'
-import { Gateway } from '../../../../server/gateway.ts'
+import { RespcastServer } from '../../../../server/gateway.ts'
 import { createBackend, defineChannels } from '../../../../server/library/index.ts'
 import { publishStream } from '../../../../web/ai/stream/index.ts'
 import { workingFolder } from '../../../support/application/attached.ts'
@@ -568,7 +568,7 @@ test('a failed start is not repeated for each request, and a later one succeeds'
   const loop = respcast.consume('room:1', { from: '0' }).next()
   const error = { code: 'ERR_DATA_DIR', retry: true }
   await expect(respcast.recheck('ann')).rejects.toMatchObject(error)
-  const starts = vi.spyOn(Gateway.prototype, 'start')
+  const starts = vi.spyOn(RespcastServer.prototype, 'start')
   onTestFinished(() => starts.mockRestore())
   for (let count = 0; count < 100; count++)
     await expect(upgrade(`ws://${addressOf(server)}/respcast/ws`)).rejects.toThrow('503')
