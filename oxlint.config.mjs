@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { builtinModules } from 'node:module'
 import { posix } from 'node:path'
 
-/** Folders of the server go no deeper than this below `server/`. */
+/** Files go no deeper than this below their layer. */
 const DEEPEST = 3
 
 const { dependencies } = JSON.parse(readFileSync(new URL('package.json', import.meta.url), 'utf8'))
@@ -10,36 +10,65 @@ const { dependencies } = JSON.parse(readFileSync(new URL('package.json', import.
 const WHO = 'see the layers in docs/internals/architecture.md'
 
 /**
- * The folders and top-level files of the server, lowest first. Each may import only those before it, types included, so there can be no
+ * The folders and files of the server, lowest first. Each may import only those before it, types included, so there can be no
  * cycle. The value lists the packages and Node.js modules that it may use.
  */
 export const LAYERS = {
   // Backends import it on any runtime, so it has no Node.js module.
-  library: ['ai', 'jose'],
-  base: ['@exodus/bytes', 'node:fs', 'node:net', 'pino'],
-  storage: ['node:crypto', 'node:fs', 'node:os', 'node:path', 'node:worker_threads', 'node:zlib'],
-  audit: ['node:fs', 'node:path'],
-  resp: [],
-  config: ['fastest-levenshtein', 'node:child_process', 'node:fs', 'node:os', 'node:path'],
-  delivery: ['node:buffer', 'node:zlib'],
-  pubsub: [],
-  upstream: ['node:crypto', 'node:net', 'node:tls'],
-  broker: ['node:crypto'],
-  control: ['lru-cache', 'node:crypto'],
+  backend: ['ai', 'jose'],
+  'foundation/base': ['@exodus/bytes', 'node:fs', 'node:net', 'pino'],
+  'foundation/storage': [
+    'node:crypto',
+    'node:fs',
+    'node:os',
+    'node:path',
+    'node:worker_threads',
+    'node:zlib',
+  ],
+  'foundation/audit': ['node:fs', 'node:path'],
+  'foundation/config': [
+    'fastest-levenshtein',
+    'node:child_process',
+    'node:fs',
+    'node:os',
+    'node:path',
+  ],
+  'core/resp': [],
+  'core/delivery': ['node:buffer', 'node:zlib'],
+  'core/pubsub': [],
+  'fleet/upstream': ['node:crypto', 'node:net', 'node:tls'],
+  'fleet/broker': ['node:crypto'],
+  'fleet/control': ['lru-cache', 'node:crypto'],
   history: ['node:crypto', 'node:fs', 'node:os'],
-  acl: ['node:crypto', 'node:fs'],
-  client: [],
-  token: ['jose', 'lru-cache', 'node:crypto', 'node:fs', 'node:util', 'node:zlib', 'undici'],
-  presence: ['node:crypto'],
   hook: ['node:crypto', 'node:util', 'undici'],
-  auth: ['lru-cache'],
-  stats: ['node:crypto', 'node:os', 'node:v8'],
-  command: ['node:buffer', 'node:crypto', 'node:fs'],
-  transport: ['node:crypto', 'node:fs', 'node:http', 'node:net', 'node:stream', 'node:tls', 'ws'],
-  api: ['@fastify/ajv-compiler'],
-  outbox: ['node:crypto', 'pg'],
-  metrics: ['node:perf_hooks', 'prom-client'],
-  http: [
+  'access/acl': ['node:crypto', 'node:fs'],
+  'access/client': [],
+  'access/token': [
+    'jose',
+    'lru-cache',
+    'node:crypto',
+    'node:fs',
+    'node:util',
+    'node:zlib',
+    'undici',
+  ],
+  'access/auth': ['lru-cache'],
+  presence: ['node:crypto'],
+  'commands/stats': ['node:crypto', 'node:os', 'node:v8'],
+  'commands/command': ['node:buffer', 'node:crypto', 'node:fs'],
+  'commands/metrics': ['node:perf_hooks', 'prom-client'],
+  'net/transport': [
+    'node:crypto',
+    'node:fs',
+    'node:http',
+    'node:net',
+    'node:stream',
+    'node:tls',
+    'ws',
+  ],
+  'net/api': ['@fastify/ajv-compiler'],
+  'net/outbox': ['node:crypto', 'pg'],
+  'net/http': [
     '@exodus/bytes',
     '@fastify',
     '@opentelemetry/api',
@@ -56,11 +85,11 @@ export const LAYERS = {
     'node:zlib',
     'ws',
   ],
-  assembly: [],
-  'core.ts': [],
-  'shutdown.ts': [],
-  'gateway.ts': ['fastify'],
-  embedding: [
+  'host/assembly': [],
+  'host/core.ts': [],
+  'host/shutdown.ts': [],
+  'host/server.ts': ['fastify'],
+  'host/embedding': [
     'fastify',
     'fastify-plugin',
     'node:crypto',
@@ -76,9 +105,7 @@ export const LAYERS = {
     'node:worker_threads',
     'ws',
   ],
-  'embed.ts': ['fastify', 'fastify-plugin'],
-  'edge.ts': [],
-  cli: [
+  'host/cli': [
     'node:child_process',
     'node:cluster',
     'node:crypto',
@@ -92,6 +119,8 @@ export const LAYERS = {
     'node:util',
     'ws',
   ],
+  'index.ts': ['fastify', 'fastify-plugin'],
+  'edge.ts': [],
   'main.ts': [],
 }
 
@@ -111,7 +140,7 @@ export const PRODUCTS = {
     packages: ['@ai-sdk/react', 'ai', 'react'],
   },
   // Its test server encodes messages as a backend does.
-  'web/testing': { folders: [...SHARED, 'web/client', 'server/library'] },
+  'web/testing': { folders: [...SHARED, 'web/client', 'server/backend'] },
   'web/console': {
     folders: [...SHARED, 'web/client'],
     packages: ['@preact/signals', 'preact'],
@@ -140,22 +169,24 @@ const packagesBut = (allowed) => {
 /** The overrides for one layer: one for each depth, since an import is written relative to its file. */
 function rulesFor([name, packages], at, layers) {
   const isFile = name.endsWith('.ts')
-  const higher = layers.slice(at + 1).map(([other]) => target(other))
-  const depths = isFile ? [0] : Array.from({ length: DEEPEST }, (_, depth) => depth + 1)
-  return depths.map((depth) => ({
-    files: [isFile ? `server/${name}` : `server/${name}/${'*/'.repeat(depth - 1)}*.ts`],
-    rules: restricted(
-      { regex: `^${escaped('../'.repeat(depth + 1))}(web|test|scripts)/`, message: WHO },
-      { regex: packagesBut(packages), message: `no such package here; ${WHO}` },
-      ...(name === 'broker'
-        ? []
-        : [{ regex: '/broker/redis/', message: `use upstream/ or broker/broker.ts; ${WHO}` }]),
-      ...higher.map((other) => ({
-        regex: `^${escaped(('../'.repeat(depth) || './') + other)}`,
-        message: `${other} is a higher layer; ${WHO}`,
-      })),
-    ),
-  }))
+  return Array.from({ length: isFile ? 1 : DEEPEST }, (_, depth) => {
+    const from = isFile ? posix.dirname(`server/${name}`) : `server/${name}/${'*/'.repeat(depth)}`
+    const pathOf = (other) => target(posix.relative(from, other)).replace(/^(?!\.\.)/, './')
+    return {
+      files: [isFile ? `server/${name}` : `${from}*.ts`],
+      rules: restricted(
+        { regex: `^(${anyOf(['web', 'test', 'bench', 'scripts'].map(pathOf))})`, message: WHO },
+        { regex: packagesBut(packages), message: `no such package here; ${WHO}` },
+        ...(name === 'fleet/broker'
+          ? []
+          : [{ regex: '/broker/redis/', message: `use upstream/ or broker/broker.ts; ${WHO}` }]),
+        ...layers.slice(at + 1).map(([other]) => ({
+          regex: `^${escaped(pathOf(`server/${other}`))}`,
+          message: `${other} is a higher layer; ${WHO}`,
+        })),
+      ),
+    }
+  })
 }
 
 /** The overrides for one row of `PRODUCTS`, again one for each depth. */
@@ -164,6 +195,7 @@ function productRules([name, { folders = [], packages = [] }]) {
     ...Object.keys(PRODUCTS),
     ...Object.keys(LAYERS).map((layer) => `server/${layer}`),
     'web/examples',
+    'bench',
     'scripts',
     'test',
   ].filter((other) => other !== name && !folders.includes(other))
@@ -249,7 +281,10 @@ export default {
   },
   overrides: [
     ...Object.entries(LAYERS).flatMap(rulesFor),
-    { files: ['test/**'], rules: { 'import/no-cycle': ['error', { ignoreTypes: true }] } },
+    {
+      files: ['test/**', 'bench/**'],
+      rules: { 'import/no-cycle': ['error', { ignoreTypes: true }] },
+    },
     ...Object.entries(PRODUCTS).flatMap(productRules),
     {
       // `respcast/stream` exports both sides of a stream.
@@ -290,7 +325,11 @@ export default {
       },
     },
     {
-      files: ['server/base/clock.ts', 'shared/base/clock.ts', 'web/client/browser-environment.ts'],
+      files: [
+        'server/foundation/base/clock.ts',
+        'shared/base/clock.ts',
+        'web/client/browser-environment.ts',
+      ],
       rules: { 'no-restricted-globals': 'off', 'no-restricted-properties': 'off' },
     },
   ],

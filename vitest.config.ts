@@ -54,21 +54,21 @@ const BUILT_CLIENT = {
 
 /** These count fake timers. In a shared worker, a real timer of an earlier file can fire meanwhile and add one. */
 const ISOLATED = [
-  'test/unit/{library,web/ai}/stream/*.test.ts',
+  'test/unit/{backend,web/ai}/stream/*.test.ts',
   // It counts the long polls of the process.
-  'test/unit/library/answers/changes.test.ts',
+  'test/unit/backend/answers/changes.test.ts',
   // It replaces the timers of the process.
   'test/unit/live-model.test.ts',
 ]
 
-/** The same, and too costly for `npm test`. */
-const SLOW_ISOLATED = [
+/** The same in the integration tier. */
+const INTEGRATION_ISOLATED = [
   'test/property/stream.test.ts',
   'test/property/access/{app-defaults,sign-in,tabs}.test.ts',
   // It replaces the timers of the process.
   'test/property/client-model.test.ts',
   // It fills the budget of the process.
-  'test/unit/library/channels/callback-budget.test.ts',
+  'test/integration/backend/channels/callback-budget.test.ts',
 ]
 
 /** Each further worker would only load and optimize the same modules again. */
@@ -77,23 +77,12 @@ const CPU_BOUND = alone(1, availableParallelism())
 /** Builds nothing: `dist/` may be stale or missing. Vitest runs the setup of a project only if one of its files is selected. */
 const FROM_SOURCES = { ...CPU_BOUND, globalSetup: [] }
 
-/** Too costly for `npm test`: they start servers, fill limits, wait for real timers, or run large cross products. */
-const SLOW = [
-  'test/unit/{auth/login,cli/command-lines,cli/saved-files,cli/starter/init,command/dispatch}.test.ts',
-  'test/unit/{delivery/compression,history/snapshot/snapshot-file,shared/operations/access-tasks}.test.ts',
-  'test/unit/{config/sources,embed,history/growth,library/transport}.test.ts',
-  'test/unit/{acl/many-rules,client/guests,client/public-limits,command/guards/audit,history/bursts,presence/graces}.test.ts',
-  'test/unit/token/{revoke/holders,revoke/log,revoke/merge,revoke/quota,session/reviews}.test.ts',
-  'test/unit/web/{ai/transport,client/scenarios/recovery-times,testing/test-hooks}.test.ts',
-  'test/unit/web/bindings/{store/channel-store-history,store/session,svelte/index,svelte/provider,vue/index}.test.ts',
-]
-
 /** Slow, and on fake timers. */
 const ACCESS_PROMISES =
   'test/property/access/{busy-site,in-flight,promises,round-trips,scenarios}.test.ts'
 
 /** Once called, `embed` adopts every server of its process. */
-const EMBED = 'test/integration/{embedding/framework/embed,defaults}.test.ts'
+const EMBED = 'test/integration/{host/embedding/framework/embed,defaults}.test.ts'
 
 const FROM_TARBALLS = {
   globalSetup: [PREPARE, 'test/release/packages/pack.ts'],
@@ -133,18 +122,18 @@ export default defineConfig({
     },
     projects: [
       project('quick', ['unit'], {
-        exclude: [...defaultExclude, ...ISOLATED, ...SLOW, ...SLOW_ISOLATED],
+        exclude: [...defaultExclude, ...ISOLATED],
         ...FROM_SOURCES,
       }),
       project('quick:isolated', [], { include: ISOLATED, isolate: true, ...FROM_SOURCES }),
       project('quick:e2e', ['e2e'], CPU_BOUND),
 
       project('integration', [], {
-        include: ['test/{integration,compatibility,property}/**/*.test.ts', ...SLOW],
-        exclude: [...defaultExclude, ACCESS_PROMISES, EMBED, ...SLOW_ISOLATED],
+        include: ['test/{integration,compatibility,property}/**/*.test.ts'],
+        exclude: [...defaultExclude, ACCESS_PROMISES, EMBED, ...INTEGRATION_ISOLATED],
       }),
       project('integration:isolated', [], {
-        include: [ACCESS_PROMISES, EMBED, ...SLOW_ISOLATED],
+        include: [ACCESS_PROMISES, EMBED, ...INTEGRATION_ISOLATED],
         isolate: true,
       }),
       project('integration:built', [], {
@@ -152,6 +141,7 @@ export default defineConfig({
         include: [
           'test/unit/web/client/{scenarios,subscription,presence,fallback}/*.test.ts',
           'test/unit/web/client/connection/{connection,refresh}.test.ts',
+          'test/integration/web/client/scenarios/*.test.ts',
           'test/integration/client-{resume,follow,presence}.test.ts',
         ],
       }),
@@ -169,7 +159,7 @@ export default defineConfig({
         exclude: RELEASE_PROJECTS.flatMap(({ test }) => test.include ?? []),
       }),
       project('release:properties', ['property'], {
-        exclude: SLOW_ISOLATED,
+        exclude: INTEGRATION_ISOLATED,
         isolate: true,
         env: { RESPCAST_PROPERTY_SCALE: '4' },
         testTimeout: 240_000,

@@ -1,7 +1,7 @@
 // The entry point `respcast` on an edge runtime. The real one would fail there with an error about a module of Node.js.
 
-import { RespcastError } from './base/errors.ts'
-import { needsSeparateServer } from './embedding/framework/separate-server.ts'
+import { RespcastError } from './foundation/base/errors.ts'
+import { needsSeparateServer } from './host/embedding/framework/separate-server.ts'
 
 export { BackendError } from '../shared/operations/error.ts'
 export { RespcastError }

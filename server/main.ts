@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-import { RespcastError } from './base/errors.ts'
+import { RespcastError } from './foundation/base/errors.ts'
 
 const OLDEST_NODE = 26
 
@@ -8,17 +8,17 @@ let fatal: { printFatal(message: string): void } | undefined
 
 /** Runs the command line. A server loads nothing of the other commands. @returns The exit code. */
 async function run(args: readonly string[]): Promise<number> {
-  if (!(await import('./cli/server-arguments.ts')).mayBeCommand(args)) return start(args)
-  return (await (await import('./cli/commands.ts')).runAndFlush(args)) ?? start(args)
+  if (!(await import('./host/cli/server-arguments.ts')).mayBeCommand(args)) return start(args)
+  return (await (await import('./host/cli/commands.ts')).runAndFlush(args)) ?? start(args)
 }
 
 /** Runs `[serve] [file] [--directive value ...]`. @returns The exit code. */
 async function start(args: readonly string[]): Promise<number> {
-  const argv = (await import('./cli/server-arguments.ts')).serverArguments(args)
+  const argv = (await import('./host/cli/server-arguments.ts')).serverArguments(args)
   const flag = ['--help', '--version', '--check'].find((name) => argv.includes(name))
   if (flag !== undefined) return run([flag, ...argv.filter((arg) => arg !== flag)])
-  fatal = await import('./cli/fatal.ts')
-  await (await import('./cli/serve.ts')).serve(argv)
+  fatal = await import('./host/cli/fatal.ts')
+  await (await import('./host/cli/serve.ts')).serve(argv)
   return 0
 }
 
@@ -39,7 +39,7 @@ try {
   process.exit(await run(process.argv.slice(2)))
 } catch (error) {
   if (!(error instanceof RespcastError)) throw error
-  fatal ??= await import('./cli/fatal.ts')
+  fatal ??= await import('./host/cli/fatal.ts')
   fatal.printFatal(error.message)
   process.exit(1)
 }

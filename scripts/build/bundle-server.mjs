@@ -11,7 +11,7 @@ import { checks } from './checks.mjs'
  * @param {readonly string[]} modules
  */
 const nameOf = (modules) =>
-  modules.some((id) => id.endsWith('/server/core.ts')) ? 'core' : '[name]'
+  modules.some((id) => id.endsWith('/server/host/core.ts')) ? 'core' : '[name]'
 
 await build({
   configFile: false,
@@ -32,14 +32,14 @@ await build({
       // One build, so that the entry points share their classes.
       input: {
         main: 'server/main.ts',
-        embed: 'server/embed.ts',
+        embed: 'server/index.ts',
         edge: 'server/edge.ts',
-        backend: 'server/library/index.ts',
+        backend: 'server/backend/index.ts',
       },
       // The manifest's `sideEffects` describes dist/, and would declare all sources free of them.
       treeshake: { moduleSideEffects: () => true },
       output: {
-        // As deep as `server/base/` and `server/http/`, which find files by `import.meta.url`. With the hash, a process never loads a
+        // As deep as the sources that find files by `import.meta.url`. With the hash, a process never loads a
         // chunk of a version that was installed after it started.
         chunkFileNames: ({ moduleIds }) => `chunks/${nameOf(moduleIds)}-[hash].js`,
         // It is built separately. Every bundler follows a relative path.

@@ -50,7 +50,7 @@ export const LIBRARIES = {
   stream: 'web/ai/stream',
   ai: 'web/ai',
   'ai-react': 'web/ai/react',
-  answers: 'server/library/answers',
+  answers: 'server/backend/answers',
   testing: 'web/testing',
 }
 

@@ -1,5 +1,5 @@
-import { ALL_COMMANDS } from '../../server/command/commands.ts'
-import type { CommandSpec } from '../../server/command/context.ts'
+import { ALL_COMMANDS } from '../../server/commands/command/commands.ts'
+import type { CommandSpec } from '../../server/commands/command/context.ts'
 import { withGenerated } from './generated.ts'
 
 /** The pages that explain the commands with an entry. A subcommand defaults to the page of its container. */
@@ -57,7 +57,7 @@ const CHANGES: Readonly<Record<string, string>> = {
 
 /** The text of docs/reference/commands.md with current entries between its markers. */
 export function withCommands(page: string): string {
-  return withGenerated(page, 'server/command', commandsManual())
+  return withGenerated(page, 'server/commands/command', commandsManual())
 }
 
 /** The entries of the commands. */

@@ -1,15 +1,15 @@
-import { DIRECTIVES, SECTIONS, takesEffect } from '../../server/config/directives.ts'
-import type { Directive, DirectiveName } from '../../server/config/directives.ts'
-import { INT_MAX, LONG_MAX, UINT_MAX, ULONG_MAX } from '../../server/config/spec.ts'
-import type { Bound, Spec } from '../../server/config/spec.ts'
+import { DIRECTIVES, SECTIONS, takesEffect } from '../../server/foundation/config/directives.ts'
+import type { Directive, DirectiveName } from '../../server/foundation/config/directives.ts'
+import { INT_MAX, LONG_MAX, UINT_MAX, ULONG_MAX } from '../../server/foundation/config/spec.ts'
+import type { Bound, Spec } from '../../server/foundation/config/spec.ts'
 import {
   CLUSTER_WITHOUT_EFFECT,
   KEYSPACE_WITHOUT_EFFECT,
   PERSISTENCE_WITHOUT_EFFECT,
   REPLICATION_WITHOUT_EFFECT,
-} from '../../server/config/tables/keyspace.ts'
-import { PROCESS_WITHOUT_EFFECT } from '../../server/config/tables/process.ts'
-import { RETIRED_WITHOUT_EFFECT } from '../../server/config/tables/retired.ts'
+} from '../../server/foundation/config/tables/keyspace.ts'
+import { PROCESS_WITHOUT_EFFECT } from '../../server/foundation/config/tables/process.ts'
+import { RETIRED_WITHOUT_EFFECT } from '../../server/foundation/config/tables/retired.ts'
 import { withGenerated } from './generated.ts'
 
 type Entry = readonly [name: string, spec: Spec]
@@ -153,7 +153,7 @@ export function directivesManual(): string {
 
 /** The text of docs/reference/compatibility.md with the current ignored directives between its markers. */
 export function withIgnoredDirectives(page: string): string {
-  return withGenerated(page, 'server/config', ignoredDirectivesManual())
+  return withGenerated(page, 'server/foundation/config', ignoredDirectivesManual())
 }
 
 /** Every directive without effect but the hidden ones. */
@@ -188,7 +188,7 @@ export function directiveData(): string {
     const rows = entries.map(([name, spec]) => [name, spec.default || '""', changeOf(spec)])
     return `[${JSON.stringify(reason)}, ${arrayOf(rows)}]`
   })
-  return `// Generated from server/config/tables by \`npm run references\`. Do not edit.
+  return `// Generated from server/foundation/config/tables by \`npm run references\`. Do not edit.
 
 type Row = readonly [name: string, type: string, initial: string, change: string, meaning: string]
 type Group = readonly [reason: string, rows: readonly [name: string, initial: string, change: string][]]

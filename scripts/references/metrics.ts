@@ -1,9 +1,9 @@
-import { MEASUREMENT_GROUPS, MEASUREMENTS } from '../../server/stats/measurements/all.ts'
-import { infoFieldsOf } from '../../server/stats/measurements/info-fields.ts'
-import type { Measurement } from '../../server/stats/measurements/measurement.ts'
+import { MEASUREMENT_GROUPS, MEASUREMENTS } from '../../server/commands/stats/measurements/all.ts'
+import { infoFieldsOf } from '../../server/commands/stats/measurements/info-fields.ts'
+import type { Measurement } from '../../server/commands/stats/measurements/measurement.ts'
 import { noticeOf, withGenerated } from './generated.ts'
 
-const SOURCE = 'server/stats/measurements'
+const SOURCE = 'server/commands/stats/measurements'
 
 /** The text of docs/reference/metrics.md with current tables between its markers. */
 export function withMetricTables(page: string): string {

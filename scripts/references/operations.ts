@@ -1,4 +1,4 @@
-import { findSyntax } from '../../server/cli/remote/syntax.ts'
+import { findSyntax } from '../../server/host/cli/remote/syntax.ts'
 import { COMMON_ERRORS, ERROR } from '../../shared/operations/error.ts'
 import type { JsonSchema } from '../../shared/operations/schema.ts'
 import { OPERATION_NAMES, operationOf, type OperationName } from '../../shared/operations/table.ts'

@@ -1,4 +1,4 @@
-import { addTo, deleteFrom } from '../base/set-map.ts'
+import { addTo, deleteFrom } from '../foundation/base/set-map.ts'
 import type { HistoryStore } from './store.ts'
 
 /** Called inside a publish, so it must not read yet. It may be called several times. */

@@ -1,6 +1,6 @@
-import type { Clock } from '../base/clock.ts'
-import type { Output } from '../delivery/output.ts'
-import type { Segment } from '../delivery/segment.ts'
+import type { Clock } from '../foundation/base/clock.ts'
+import type { Output } from '../core/delivery/output.ts'
+import type { Segment } from '../core/delivery/segment.ts'
 import type { Feed } from './feed.ts'
 import type { Cursor } from './replay.ts'
 

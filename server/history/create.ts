@@ -1,5 +1,5 @@
-import type { Broker } from '../broker/broker.ts'
-import type { DataLine } from '../upstream/data-line.ts'
+import type { Broker } from '../fleet/broker/broker.ts'
+import type { DataLine } from '../fleet/upstream/data-line.ts'
 import { MemoryHistoryStore } from './memory-store.ts'
 import type { HistoryStore } from './store.ts'
 import { UpstreamHistoryStore, type UpstreamStoreParts } from './upstream/upstream-store.ts'

@@ -1,7 +1,7 @@
 import { formatPosition, type Position } from '../../shared/protocol/position.ts'
-import { jsonField } from '../delivery/event.ts'
-import type { Encoding } from '../pubsub/subscriber.ts'
-import { bulkText, encodePush } from '../resp/push.ts'
+import { jsonField } from '../core/delivery/event.ts'
+import type { Encoding } from '../core/pubsub/subscriber.ts'
+import { bulkText, encodePush } from '../core/resp/push.ts'
 import type { Recorded } from './tail.ts'
 
 /** The options of XSUBSCRIBE that shape a follower's messages. */

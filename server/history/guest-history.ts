@@ -1,5 +1,5 @@
-import type { Clock } from '../base/clock.ts'
-import type { HistoryRule } from '../config/history-rules.ts'
+import type { Clock } from '../foundation/base/clock.ts'
+import type { HistoryRule } from '../foundation/config/history-rules.ts'
 import { CHANNEL_OVERHEAD_BYTES, MESSAGE_OVERHEAD_BYTES } from './tail.ts'
 
 /** The part of `history-max-memory` that all guests have together. */

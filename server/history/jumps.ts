@@ -1,4 +1,4 @@
-import { firstIndex } from '../base/sorted-list.ts'
+import { firstIndex } from '../foundation/base/sorted-list.ts'
 
 /**
  * A step of the numbering at a restart. The numbers strictly between its ends were never issued here, so a client that has one got it

@@ -1,7 +1,7 @@
 import { comparePositions, type Position } from '../../shared/protocol/position.ts'
 import { indexOfTime, type Bound } from '../../shared/protocol/range-bound.ts'
 import { ENTRY_BYTES } from '../../shared/protocol/resp/reply-size.ts'
-import { SortedList } from '../base/sorted-list.ts'
+import { SortedList } from '../foundation/base/sorted-list.ts'
 import { isJumpedOver } from './jumps.ts'
 import type { FollowExtent, Numbering, Start } from './store.ts'
 import type { Recorded, Tail } from './tail.ts'

@@ -1,10 +1,10 @@
-import { fromByteString } from '../base/byte-string.ts'
-import type { PeerLog } from '../base/log.ts'
+import { fromByteString } from '../foundation/base/byte-string.ts'
+import type { PeerLog } from '../foundation/base/log.ts'
 import { compileGlob, type Glob } from '../../shared/base/glob.ts'
-import { keptSecondsOf, shown } from '../base/log.ts'
-import { readHistoryRule, type HistoryRule } from '../config/history-rules.ts'
-import type { Settings } from '../config/settings.ts'
-import type { ErrorLine } from '../resp/reply-writer.ts'
+import { keptSecondsOf, shown } from '../foundation/base/log.ts'
+import { readHistoryRule, type HistoryRule } from '../foundation/config/history-rules.ts'
+import type { Settings } from '../foundation/config/settings.ts'
+import type { ErrorLine } from '../core/resp/reply-writer.ts'
 
 /** The error for a channel (byte string) that no rule matches. */
 export function noRuleError(channel: string): ErrorLine {

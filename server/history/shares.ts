@@ -1,6 +1,6 @@
 import { EVENT_PREFIX } from '../../shared/protocol/event-channels.ts'
 import { compileGlob } from '../../shared/base/glob.ts'
-import type { HistoryRule } from '../config/history-rules.ts'
+import type { HistoryRule } from '../foundation/config/history-rules.ts'
 import { RuleShare, Share, Slot } from './share.ts'
 import type { Tail } from './tail.ts'
 

@@ -1,7 +1,7 @@
 import type { Position } from '../../shared/protocol/position.ts'
-import type { HistoryRule } from '../config/history-rules.ts'
+import type { HistoryRule } from '../foundation/config/history-rules.ts'
 import type { RuleSlot, Slot } from './share.ts'
-import { firstIndex } from '../base/sorted-list.ts'
+import { firstIndex } from '../foundation/base/sorted-list.ts'
 
 /** A recorded message. */
 export interface Recorded extends Position {

@@ -1,4 +1,4 @@
-import type { Settings } from '../config/settings.ts'
+import type { Settings } from '../foundation/config/settings.ts'
 import type { HistoryStore } from './store.ts'
 
 /** The size of a history, measured against `history-max-memory`. */

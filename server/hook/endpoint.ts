@@ -1,7 +1,7 @@
 import { createHmac, randomUUID } from 'node:crypto'
 import type { Dispatcher, Pool } from 'undici'
-import type { Clock } from '../base/clock.ts'
-import { toUtf8 } from '../base/text-encoding.ts'
+import type { Clock } from '../foundation/base/clock.ts'
+import { toUtf8 } from '../foundation/base/text-encoding.ts'
 import type { PublishHookMessage } from '../../shared/protocol/hook/publish-hook.ts'
 import { StatusError } from './call-error.ts'
 

@@ -1,8 +1,8 @@
 import { readHookAnswer } from '../../shared/protocol/hook/answer.ts'
-import { toByteString } from '../base/byte-string.ts'
-import { shown } from '../base/log.ts'
-import { NOT_PUBLISHED } from '../broker/answer.ts'
-import type { ErrorLine } from '../resp/reply-writer.ts'
+import { toByteString } from '../foundation/base/byte-string.ts'
+import { shown } from '../foundation/base/log.ts'
+import { NOT_PUBLISHED } from '../fleet/broker/answer.ts'
+import type { ErrorLine } from '../core/resp/reply-writer.ts'
 
 /** The ways in which a message leaves a hook. The last three are failures. */
 export const HOOK_OUTCOMES = [

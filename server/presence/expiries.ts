@@ -1,5 +1,5 @@
-import type { Clock, Timer } from '../base/clock.ts'
-import { SortedList } from '../base/sorted-list.ts'
+import type { Clock, Timer } from '../foundation/base/clock.ts'
+import { SortedList } from '../foundation/base/sorted-list.ts'
 import type { LocalMember } from './store.ts'
 
 /** States that expire in one event-loop iteration. The rest wait for the next timer. */

@@ -1,8 +1,8 @@
-import { fromByteString } from '../base/byte-string.ts'
-import { jsonField } from '../delivery/event.ts'
-import { Segment } from '../delivery/segment.ts'
-import type { Encoding } from '../pubsub/subscriber.ts'
-import { bulkText } from '../resp/push.ts'
+import { fromByteString } from '../foundation/base/byte-string.ts'
+import { jsonField } from '../core/delivery/event.ts'
+import { Segment } from '../core/delivery/segment.ts'
+import type { Encoding } from '../core/pubsub/subscriber.ts'
+import { bulkText } from '../core/resp/push.ts'
 import type { Profile } from './store.ts'
 
 type Members = ReadonlyMap<string, Profile | undefined>

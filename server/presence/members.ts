@@ -1,8 +1,8 @@
-import { Client } from '../client/client.ts'
-import type { Registry } from '../pubsub/registry.ts'
-import type { LeaveCause, SubscriptionEvent } from '../pubsub/subscriber.ts'
-import type { CompiledGrant } from '../token/grant/grants.ts'
-import type { SessionChange, TokenSessions } from '../token/session/sessions.ts'
+import { Client } from '../access/client/client.ts'
+import type { Registry } from '../core/pubsub/registry.ts'
+import type { LeaveCause, SubscriptionEvent } from '../core/pubsub/subscriber.ts'
+import type { CompiledGrant } from '../access/token/grant/grants.ts'
+import type { SessionChange, TokenSessions } from '../access/token/session/sessions.ts'
 import { Graces, type ClosedSubscription, type GracesParts } from './graces.ts'
 import type { LocalMember, LocalRooms, PresenceStore } from './store.ts'
 

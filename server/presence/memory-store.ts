@@ -1,6 +1,6 @@
-import type { Clock } from '../base/clock.ts'
-import { SortedList } from '../base/sorted-list.ts'
-import type { ErrorLine } from '../resp/reply-writer.ts'
+import type { Clock } from '../foundation/base/clock.ts'
+import { SortedList } from '../foundation/base/sorted-list.ts'
+import type { ErrorLine } from '../core/resp/reply-writer.ts'
 import type { Events } from './events.ts'
 import { Expiries } from './expiries.ts'
 import {

@@ -1,4 +1,4 @@
-import type { Subscriber } from '../pubsub/subscriber.ts'
+import type { Subscriber } from '../core/pubsub/subscriber.ts'
 import { PresenceFrame } from './frames.ts'
 import type { Profile } from './store.ts'
 

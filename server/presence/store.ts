@@ -1,6 +1,6 @@
 import { MAX_STATE_BYTES, MAX_STATE_TTL_MS } from '../../shared/protocol/state-limits.ts'
-import type { Eventually } from '../base/eventually.ts'
-import type { ErrorLine } from '../resp/reply-writer.ts'
+import type { Eventually } from '../foundation/base/eventually.ts'
+import type { ErrorLine } from '../core/resp/reply-writer.ts'
 
 export { MAX_STATE_BYTES, MAX_STATE_TTL_MS }
 /** For errors. */

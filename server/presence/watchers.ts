@@ -1,7 +1,7 @@
-import type { Clock, Timer } from '../base/clock.ts'
-import type { Scheduler } from '../base/scheduler.ts'
-import type { Registry } from '../pubsub/registry.ts'
-import type { Subscriber } from '../pubsub/subscriber.ts'
+import type { Clock, Timer } from '../foundation/base/clock.ts'
+import type { Scheduler } from '../foundation/base/scheduler.ts'
+import type { Registry } from '../core/pubsub/registry.ts'
+import type { Subscriber } from '../core/pubsub/subscriber.ts'
 import { WatchedRoom } from './room.ts'
 import type { PresenceStore } from './store.ts'
 

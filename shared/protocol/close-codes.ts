@@ -19,7 +19,7 @@ interface CloseCode {
 }
 
 /**
- * The close policy of browsers. One code may have several names; the name then decides. server/client/close.ts
+ * The close policy of browsers. One code may have several names; the name then decides. server/access/client/close.ts
  * says when the server uses which name.
  */
 export const CLOSE_CODES = [

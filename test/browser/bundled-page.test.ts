@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { defineChannels } from '../../server/library/index.ts'
+import { defineChannels } from '../../server/backend/index.ts'
 import { bundlePage } from '../support/client/bundled-page.ts'
 import { startApplication } from '../support/application/declared.ts'
 import { describeInChromium } from './chromium.ts'

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import type { Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { systemClock } from '../../server/base/clock.ts'
+import { systemClock } from '../../server/foundation/base/clock.ts'
 import { startServer } from '../support/server.ts'
 import type { TestGateway } from '../support/server.ts'
 import { describeInChromium } from './chromium.ts'

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { defineChannels } from '../../server/library/index.ts'
+import { defineChannels } from '../../server/backend/index.ts'
 import { listening } from '../support/application/backend-library.ts'
 import { startApplication } from '../support/application/declared.ts'
 import { ROOT } from '../support/process.ts'

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'vitest'
-import { defineChannels } from '../../server/library/index.ts'
+import { defineChannels } from '../../server/backend/index.ts'
 import { startApplication } from '../support/application/declared.ts'
 import { ROOT } from '../support/process.ts'
 import { inPage, openWindow } from './client-page.ts'

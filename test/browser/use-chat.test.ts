@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url'
-import { respcast } from '../../server/embed.ts'
-import * as answers from '../../server/library/answers/index.ts'
+import { respcast } from '../../server/index.ts'
+import * as answers from '../../server/backend/answers/index.ts'
 import { describeInChromium } from './chromium.ts'
 import { describeChatHooks } from './use-chat.suite.ts'
 

@@ -1,5 +1,5 @@
 import { setTimeout as wait } from 'node:timers/promises'
-import { systemClock, type Clock } from '../../server/base/clock.ts'
+import { systemClock, type Clock } from '../../server/foundation/base/clock.ts'
 import { Dice } from '../support/model/dice.ts'
 import { type Program } from '../support/programs/programs.ts'
 import { check, type Verdict } from './checker/checker.ts'

@@ -1,5 +1,5 @@
 import { setTimeout as wait } from 'node:timers/promises'
-import { keySlot } from '../../server/base/key-slot.ts'
+import { keySlot } from '../../server/foundation/base/key-slot.ts'
 import type { Dice } from '../support/model/dice.ts'
 import { textOf, waitUntil } from '../support/topologies/ask-node.ts'
 import type { Node } from '../support/topologies/node.ts'

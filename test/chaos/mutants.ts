@@ -25,7 +25,7 @@ export interface Mutant {
 export const MUTANTS: readonly Mutant[] = [
   {
     name: 'a pattern gets its messages from its own cover alone',
-    file: 'server/broker/redis/subscribing.ts',
+    file: 'server/fleet/broker/redis/subscribing.ts',
     search: '(pattern) => interest.isUnder(pattern, source)',
     replace: '() => true',
     topology: 'standalone',
@@ -33,7 +33,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a subscription is confirmed when the upstream has confirmed it',
-    file: 'server/broker/redis/interest.ts',
+    file: 'server/fleet/broker/redis/interest.ts',
     search: 'if (missing === 0) {',
     replace: 'if (missing >= 0) {',
     topology: 'standalone',
@@ -41,7 +41,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a gap is told',
-    file: 'server/broker/redis/gaps.ts',
+    file: 'server/fleet/broker/redis/gaps.ts',
     search: 'if (!gap.missing.delete(source) || gap.missing.size > 0)',
     replace: 'if (true)',
     topology: 'standalone',
@@ -49,7 +49,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a gap begins at the last proof, and not when the end of the link is noticed',
-    file: 'server/broker/redis/gaps.ts',
+    file: 'server/fleet/broker/redis/gaps.ts',
     search: 'const fromMs = toMs - (this.#clock.monotonicMs() - lastProofMs)',
     replace: 'const fromMs = toMs',
     topology: 'standalone',
@@ -58,7 +58,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a beacon proves what was before it was sent, and not what is when it is read',
-    file: 'server/broker/redis/liveness.ts',
+    file: 'server/fleet/broker/redis/liveness.ts',
     search: 'this.#provenMs = sentMs',
     replace: 'this.#provenMs = clock.monotonicMs()',
     topology: 'standalone',
@@ -66,7 +66,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a gap lasts until the names are confirmed again',
-    file: 'server/broker/redis/gaps.ts',
+    file: 'server/fleet/broker/redis/gaps.ts',
     search: 'toMs: Math.ceil(toMs)',
     replace: 'toMs: Math.ceil(fromMs)',
     topology: 'standalone',
@@ -74,7 +74,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'names are subscribed to again after a reconnect',
-    file: 'server/broker/redis/interest.ts',
+    file: 'server/fleet/broker/redis/interest.ts',
     search: 'if (linkOf(source) !== link)',
     replace: 'if (true)',
     topology: 'standalone',
@@ -82,7 +82,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: "the gateway's own subscriptions are taken from the number of PUBLISH",
-    file: 'server/broker/redis/flight.ts',
+    file: 'server/fleet/broker/redis/flight.ts',
     search: 'Math.max(this.#answer - this.#met, 0)',
     replace: 'this.#answer',
     topology: 'standalone',
@@ -90,7 +90,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'PUBLISH is answered when the message has come back',
-    file: 'server/broker/redis/flight.ts',
+    file: 'server/fleet/broker/redis/flight.ts',
     search: 'if (this.#answer === undefined || !this.hasCome)',
     replace: 'if (this.#answer === undefined)',
     topology: 'standalone',
@@ -98,7 +98,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'what was sent when the link broke is unknown',
-    file: 'server/upstream/reply-queue.ts',
+    file: 'server/fleet/upstream/reply-queue.ts',
     search: '?.lost(at < sent)',
     replace: '?.lost(false)',
     topology: 'standalone',
@@ -107,7 +107,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a silent link is noticed',
-    file: 'server/broker/redis/liveness.ts',
+    file: 'server/fleet/broker/redis/liveness.ts',
     search: 'const SILENT_MS = 3_000',
     replace: 'const SILENT_MS = 3_000_000',
     topology: 'standalone',
@@ -116,7 +116,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'links follow the master',
-    file: 'server/broker/redis/topology/single.ts',
+    file: 'server/fleet/broker/redis/topology/single.ts',
     search: 'this.#node.connectTo(node)',
     replace: 'if (!this.#node.node) this.#node.connectTo(node)',
     topology: 'sentinel',
@@ -124,7 +124,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a shard channel whose slot has moved is subscribed to again',
-    file: 'server/broker/redis/subscriber-link.ts',
+    file: 'server/fleet/broker/redis/subscriber-link.ts',
     search: 'this.#user.lost(source)',
     replace: '',
     topology: 'cluster',

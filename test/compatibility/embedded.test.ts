@@ -1,8 +1,8 @@
 import { cpSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { attach } from '../../server/embed.ts'
-import { defineChannels } from '../../server/library/index.ts'
+import { attach } from '../../server/index.ts'
+import { defineChannels } from '../../server/backend/index.ts'
 import { workingFolder } from '../support/application/attached.ts'
 import {
   embed,

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test, vi } from 'vitest'
-import { createBackend } from '../../server/library/index.ts'
-import { answerRoutes } from '../../server/library/answers/index.ts'
+import { createBackend } from '../../server/backend/index.ts'
+import { answerRoutes } from '../../server/backend/answers/index.ts'
 import { historyOf } from './support/channels.ts'
 import { floorsOf } from './support/floors.ts'
 import { publishOnce } from './support/publish-ids.ts'

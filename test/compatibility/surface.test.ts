@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { findDirective } from '../../server/config/directives.ts'
+import { findDirective } from '../../server/foundation/config/directives.ts'
 import { folderWith } from '../support/folder.ts'
 import { ROOT } from '../support/process.ts'
 import { run } from '../support/programs/packaged.ts'

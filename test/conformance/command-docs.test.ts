@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { ALL_COMMANDS } from '../../server/command/commands.ts'
+import { ALL_COMMANDS } from '../../server/commands/command/commands.ts'
 import { openOracle } from '../support/oracle/oracle.ts'
 import { parseReply, type ReplyValue } from '../support/oracle/transcript-values.ts'
 import { Pair } from './differential.ts'

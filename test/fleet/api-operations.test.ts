@@ -1,5 +1,5 @@
 import { afterAll } from 'vitest'
-import { testOperations } from '../integration/api/operations.suite.ts'
+import { testOperations } from '../integration/net/api/operations.suite.ts'
 import { Node } from '../support/topologies/node.ts'
 
 let node: Node

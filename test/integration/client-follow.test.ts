@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { CLOSES } from '../../server/client/close.ts'
+import { CLOSES } from '../../server/access/client/close.ts'
 import type { ConnectOptions, Gap } from '../../web/client/index.ts'
 import { connectBrowser } from '../support/client/browser-client.ts'
 import { historyBed, numbers, watch } from '../support/client/client-bed.ts'

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { RespcastError as ServerError } from '../../server/embed.ts'
-import { BackendError, createBackend } from '../../server/library/index.ts'
+import { RespcastError as ServerError } from '../../server/index.ts'
+import { BackendError, createBackend } from '../../server/backend/index.ts'
 import { RespcastError as ClientError } from '../../web/client/index.ts'
 import { publishStream, readStream, StreamError } from '../../web/ai/stream/index.ts'
 import { connectBrowser } from '../support/client/browser-client.ts'

@@ -1,14 +1,14 @@
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 
-import { authorize } from '../../server/acl/authorize.ts'
-import type { Denial } from '../../server/acl/authorize.ts'
-import type { CatalogEntry } from '../../server/acl/catalog.ts'
-import type { Category } from '../../server/acl/categories.ts'
-import type { User } from '../../server/acl/user.ts'
-import { ArgumentList } from '../../server/resp/request.ts'
+import { authorize } from '../../server/access/acl/authorize.ts'
+import type { Denial } from '../../server/access/acl/authorize.ts'
+import type { CatalogEntry } from '../../server/access/acl/catalog.ts'
+import type { Category } from '../../server/access/acl/categories.ts'
+import type { User } from '../../server/access/acl/user.ts'
+import { ArgumentList } from '../../server/core/resp/request.ts'
 import { scaled } from '../support/model/scale.ts'
-import { catalog, newTable, userOf } from '../unit/acl/support.ts'
+import { catalog, newTable, userOf } from '../unit/access/acl/support.ts'
 
 /** Rules that are always valid: `resetchannels` stands before each list of channels. */
 const commandRule = fc.constantFrom(

@@ -1,10 +1,10 @@
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 
-import { coverageOf, mayLoseSubscriptions } from '../../server/acl/impact.ts'
-import type { User } from '../../server/acl/user.ts'
+import { coverageOf, mayLoseSubscriptions } from '../../server/access/acl/impact.ts'
+import type { User } from '../../server/access/acl/user.ts'
 import { scaled } from '../support/model/scale.ts'
-import { newTable } from '../unit/acl/support.ts'
+import { newTable } from '../unit/access/acl/support.ts'
 
 const glob = fc.string({ unit: fc.constantFrom('a', 'b', '*', '?'), minLength: 1, maxLength: 3 })
 const names = fc.array(fc.string({ unit: fc.constantFrom('a', 'b'), maxLength: 3 }), {

@@ -1,12 +1,12 @@
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 
-import { describeUser } from '../../server/acl/describe.ts'
-import { parseAclFile, printAclFile } from '../../server/acl/file.ts'
-import { hasSpaceOrNul, type Selector, type User } from '../../server/acl/user.ts'
-import { applyRules, newUser } from '../../server/acl/rules.ts'
+import { describeUser } from '../../server/access/acl/describe.ts'
+import { parseAclFile, printAclFile } from '../../server/access/acl/file.ts'
+import { hasSpaceOrNul, type Selector, type User } from '../../server/access/acl/user.ts'
+import { applyRules, newUser } from '../../server/access/acl/rules.ts'
 import { scaled } from '../support/model/scale.ts'
-import { catalog, newTable } from '../unit/acl/support.ts'
+import { catalog, newTable } from '../unit/access/acl/support.ts'
 
 const OPTIONS = { pubsubDefault: 'resetchannels' } as const
 

@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
-import { defineChannels } from '../../server/library/index.ts'
+import { defineChannels } from '../../server/backend/index.ts'
 import { claimsOf } from '../../shared/token/decode.ts'
 import { SubscriptionStore } from '../../web/bindings/store/index.ts'
 import { connectBrowser } from '../support/client/browser-client.ts'

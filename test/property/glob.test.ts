@@ -1,7 +1,7 @@
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { compileGlob, escapeGlob, readGlob } from '../../shared/base/glob.ts'
-import { validateRolePattern } from '../../server/token/grant/placeholders.ts'
+import { validateRolePattern } from '../../server/access/token/grant/placeholders.ts'
 import { scaled } from '../support/model/scale.ts'
 import { GLOB_VERDICTS } from '../unit/shared/base/glob-verdicts.ts'
 

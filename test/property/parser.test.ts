@@ -1,6 +1,6 @@
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { RequestParser } from '../../server/resp/request-parser.ts'
+import { RequestParser } from '../../server/core/resp/request-parser.ts'
 import { parseRequests, TCP_LIMITS } from '../support/core/parse-requests.ts'
 
 const byteString = fc.string({

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { CLOSES } from '../../server/client/close.ts'
+import { CLOSES } from '../../server/access/client/close.ts'
 import { compileGlob } from '../../shared/base/glob.ts'
 import { scaled } from '../support/model/scale.ts'
 import { TestCore, type TestClient } from '../support/core/test-core.ts'

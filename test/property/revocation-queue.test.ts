@@ -1,8 +1,8 @@
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { OutputQueue } from '../../server/delivery/output-queue.ts'
-import { payloadOf, Segment } from '../../server/delivery/segment.ts'
-import { messagePrefix, type MessageKind } from '../../server/resp/push.ts'
+import { OutputQueue } from '../../server/core/delivery/output-queue.ts'
+import { payloadOf, Segment } from '../../server/core/delivery/segment.ts'
+import { messagePrefix, type MessageKind } from '../../server/core/resp/push.ts'
 import { newOutput } from '../support/core/new-output.ts'
 import { scaled } from '../support/model/scale.ts'
 

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { ExpiryWheel } from '../../server/token/session/expiry.ts'
-import type { ExpiryEntry } from '../../server/token/session/expiry.ts'
+import { ExpiryWheel } from '../../server/access/token/session/expiry.ts'
+import type { ExpiryEntry } from '../../server/access/token/session/expiry.ts'
 import { FakeClock } from '../support/core/fake-clock.ts'
 import { testScheduler } from '../support/core/scheduler.ts'
 

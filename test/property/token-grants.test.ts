@@ -2,12 +2,12 @@ import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { readGrants, type ClaimedGrant } from '../../shared/token/claims.ts'
 import { TokenFault } from '../../shared/token/fault.ts'
-import { GrantCompiler, isDenied } from '../../server/token/grant/grants.ts'
+import { GrantCompiler, isDenied } from '../../server/access/token/grant/grants.ts'
 import {
   expandRolePattern,
   fixedText,
   parseRolePattern,
-} from '../../server/token/grant/placeholders.ts'
+} from '../../server/access/token/grant/placeholders.ts'
 import { compileGlob } from '../../shared/base/glob.ts'
 import { literal, may, NAMES, reaches, steps, type Step } from '../support/model/naive-pattern.ts'
 import { scaled } from '../support/model/scale.ts'

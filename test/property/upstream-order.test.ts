@@ -1,6 +1,6 @@
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
-import type { PublishAnswer } from '../../server/broker/broker.ts'
+import type { PublishAnswer } from '../../server/fleet/broker/broker.ts'
 import { coreWithUpstream, type SentMessage } from '../support/upstream/fake-broker.ts'
 import { scaled } from '../support/model/scale.ts'
 import { command, type TestClient } from '../support/core/test-core.ts'

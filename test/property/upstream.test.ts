@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { compileGlob } from '../../shared/base/glob.ts'
-import type { Space } from '../../server/pubsub/subscriber.ts'
+import type { Space } from '../../server/core/pubsub/subscriber.ts'
 import { messagesOf, ModelGateway } from '../support/upstream/model-upstream.ts'
 import { seededRandom } from '../support/model/random.ts'
 import { scaled } from '../support/model/scale.ts'

@@ -1,5 +1,5 @@
-import { defineChannels } from '../../server/library/channels/define.ts'
-import { createBackend } from '../../server/library/index.ts'
+import { defineChannels } from '../../server/backend/channels/define.ts'
+import { createBackend } from '../../server/backend/index.ts'
 import { folderWith } from './folder.ts'
 import { freePort } from './network/free-port.ts'
 import { VARIABLES } from './platform/variables.ts'

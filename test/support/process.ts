@@ -94,7 +94,7 @@ export function respcast(
 
 /** Runs `respcast <command> ...` in this process. */
 export async function commandHere(args: readonly string[], cwd = folderWith()): Promise<Outcome> {
-  const { runCommand } = await import('../../server/cli/commands.ts')
+  const { runCommand } = await import('../../server/host/cli/commands.ts')
   return runHere(cwd, async () => (await runCommand(args)) ?? NaN)
 }
 

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { loadConfig } from '../../server/config/load.ts'
+import { loadConfig } from '../../server/foundation/config/load.ts'
 import { anchorsOf } from '../support/manual/anchors.ts'
 
 const ROOT = join(import.meta.dirname, '../..')

@@ -2,7 +2,7 @@ import { brotliCompressSync, gzipSync } from 'node:zlib'
 import { defineConfig, type Plugin } from 'vite'
 import { checks } from '../../scripts/build/checks.mjs'
 
-/** Replaces the files with one module for server/http/console.ts. They are compressed here, so that the server compresses nothing. */
+/** Replaces the files with one module for server/net/http/console.ts. They are compressed here, so that the server compresses nothing. */
 const asModule: Plugin = {
   name: 'as-module',
   generateBundle: {

@@ -1,4 +1,4 @@
-import { encodeUndeclared, eventFor, type EmitOptions } from '../../server/library/emit.ts'
+import { encodeUndeclared, eventFor, type EmitOptions } from '../../server/backend/emit.ts'
 import type { NameHint, NameIn } from '../../shared/protocol/channel-types.ts'
 import {
   isNamedEvent,

@@ -2,9 +2,14 @@
 
 import { open, stat, type FileHandle } from 'node:fs/promises'
 import type { Position } from '../../../shared/protocol/position.ts'
-import type { SavedId } from '../../broker/once/memory-ids.ts'
-import { BlockWriter, damaged, readBlocks, type BlockReader } from '../../storage/blocks.ts'
-import type { LockStamp } from '../../storage/lock-stamp.ts'
+import type { SavedId } from '../../fleet/broker/once/memory-ids.ts'
+import {
+  BlockWriter,
+  damaged,
+  readBlocks,
+  type BlockReader,
+} from '../../foundation/storage/blocks.ts'
+import type { LockStamp } from '../../foundation/storage/lock-stamp.ts'
 import type { Jump } from '../jumps.ts'
 import type { Recorded } from '../tail.ts'
 

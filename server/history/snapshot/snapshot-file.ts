@@ -1,15 +1,20 @@
 import { existsSync, renameSync } from 'node:fs'
 import * as files from 'node:fs/promises'
 import { EVENT_PREFIX } from '../../../shared/protocol/event-channels.ts'
-import type { Clock } from '../../base/clock.ts'
-import type { PlainLog } from '../../base/log.ts'
-import type { MemoryIds } from '../../broker/once/memory-ids.ts'
-import { idLimitsOf } from '../../broker/once/once.ts'
-import { savesHistory } from '../../config/files.ts'
-import type { Settings } from '../../config/settings.ts'
-import type { DirectoryLock } from '../../storage/directory-lock.ts'
-import type { StateFiles } from '../../storage/directory-locks.ts'
-import { createFileNow, isDiskFull, removeLeftovers, syncFolderOf } from '../../storage/files.ts'
+import type { Clock } from '../../foundation/base/clock.ts'
+import type { PlainLog } from '../../foundation/base/log.ts'
+import type { MemoryIds } from '../../fleet/broker/once/memory-ids.ts'
+import { idLimitsOf } from '../../fleet/broker/once/once.ts'
+import { savesHistory } from '../../foundation/config/files.ts'
+import type { Settings } from '../../foundation/config/settings.ts'
+import type { DirectoryLock } from '../../foundation/storage/directory-lock.ts'
+import type { StateFiles } from '../../foundation/storage/directory-locks.ts'
+import {
+  createFileNow,
+  isDiskFull,
+  removeLeftovers,
+  syncFolderOf,
+} from '../../foundation/storage/files.ts'
 import { MemoryHistoryStore } from '../memory-store.ts'
 import type { HistoryStore } from '../store.ts'
 import { encodeSnapshot, readSnapshot } from './format.ts'

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import type { Position } from '../../../shared/protocol/position.ts'
-import { byteStringOf } from '../../delivery/segment.ts'
-import type { Message } from '../../pubsub/registry.ts'
+import { byteStringOf } from '../../core/delivery/segment.ts'
+import type { Message } from '../../core/pubsub/registry.ts'
 import type { Removal } from '../store.ts'
 import type { Recorded } from '../tail.ts'
 

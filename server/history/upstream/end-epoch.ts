@@ -1,6 +1,6 @@
-import type { Clock } from '../../base/clock.ts'
-import type { DataLink } from '../../upstream/data-link.ts'
-import { scriptOf } from '../../upstream/script.ts'
+import type { Clock } from '../../foundation/base/clock.ts'
+import type { DataLink } from '../../fleet/upstream/data-link.ts'
+import { scriptOf } from '../../fleet/upstream/script.ts'
 
 const END_EPOCH = scriptOf(`#!lua flags=allow-oom
 if redis.call('HGET', KEYS[1], 'epoch') then redis.call('HSET', KEYS[1], 'broken', 1) end

@@ -1,4 +1,4 @@
-import { scriptOf } from '../../upstream/script.ts'
+import { scriptOf } from '../../fleet/upstream/script.ts'
 import { DELETION } from './codec.ts'
 import { ALWAYS, LIMITS, SEARCH, TAILS } from './scripts.ts'
 

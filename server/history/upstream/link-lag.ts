@@ -1,6 +1,6 @@
-import type { Clock } from '../../base/clock.ts'
-import type { Settings } from '../../config/settings.ts'
-import type { DataLink } from '../../upstream/data-link.ts'
+import type { Clock } from '../../foundation/base/clock.ts'
+import type { Settings } from '../../foundation/config/settings.ts'
+import type { DataLink } from '../../fleet/upstream/data-link.ts'
 import type { HistoryCache } from './cache.ts'
 import { READ } from './scripts.ts'
 

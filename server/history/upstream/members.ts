@@ -1,5 +1,5 @@
 import type { RespValue } from '../../../shared/protocol/resp/types.ts'
-import { textOf, itemsOf } from '../../upstream/replies.ts'
+import { textOf, itemsOf } from '../../fleet/upstream/replies.ts'
 import type { Outage } from '../outage.ts'
 
 /** A recorder is `joining` until it has a numbering. */

@@ -1,4 +1,4 @@
-import type { DataLine } from '../../upstream/data-line.ts'
+import type { DataLine } from '../../fleet/upstream/data-line.ts'
 import type { Policy } from './policy.ts'
 
 /** Eviction leaves a full history a little below its limit, which must not lower the next limit. */

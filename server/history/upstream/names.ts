@@ -1,4 +1,4 @@
-import { dataKey } from '../../upstream/names.ts'
+import { dataKey } from '../../fleet/upstream/names.ts'
 
 /** The keys and shard channels of a namespace's history. */
 export interface HistoryNames {

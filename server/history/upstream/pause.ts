@@ -1,4 +1,4 @@
-import { scriptOf } from '../../upstream/script.ts'
+import { scriptOf } from '../../fleet/upstream/script.ts'
 import { isWorking, type Member } from './members.ts'
 
 /** A recorder that is this far behind while the head stands still cannot write. */

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { compileGlob, escapeGlob } from '../../../shared/base/glob.ts'
-import { readHistoryRule } from '../../config/history-rules.ts'
-import type { Settings } from '../../config/settings.ts'
+import { readHistoryRule } from '../../foundation/config/history-rules.ts'
+import type { Settings } from '../../foundation/config/settings.ts'
 import { HistoryRules } from '../rules.ts'
 import { headLengthOf } from '../shares.ts'
 

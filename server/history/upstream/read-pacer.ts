@@ -1,5 +1,5 @@
-import type { Clock } from '../../base/clock.ts'
-import type { DataLink } from '../../upstream/data-link.ts'
+import type { Clock } from '../../foundation/base/clock.ts'
+import type { DataLink } from '../../fleet/upstream/data-link.ts'
 
 /** More than this could fill the TCP window during a pause, which would limit the throughput. */
 const BACKLOG_BYTES = 49_152

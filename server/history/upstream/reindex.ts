@@ -1,5 +1,5 @@
-import { type DataLink, runScript } from '../../upstream/data-link.ts'
-import { itemsOf, textOf } from '../../upstream/replies.ts'
+import { type DataLink, runScript } from '../../fleet/upstream/data-link.ts'
+import { itemsOf, textOf } from '../../fleet/upstream/replies.ts'
 import type { Policy } from './policy.ts'
 import { REINDEX } from './scripts.ts'
 

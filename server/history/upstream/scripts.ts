@@ -1,5 +1,5 @@
-import { findDenied } from '../../upstream/requirements.ts'
-import { scriptOf } from '../../upstream/script.ts'
+import { findDenied } from '../../fleet/upstream/requirements.ts'
+import { scriptOf } from '../../fleet/upstream/script.ts'
 import { CHANNEL_OVERHEAD_BYTES, MESSAGE_OVERHEAD_BYTES } from '../tail.ts'
 import { AGREEMENT } from './agreement.ts'
 import { FLOORS, GROUP_BYTES } from './floors.ts'

@@ -1,7 +1,7 @@
 import type { Position } from '../../../shared/protocol/position.ts'
-import type { Clock, Timer } from '../../base/clock.ts'
-import { type DataLink, runScript } from '../../upstream/data-link.ts'
-import { numbersOf } from '../../upstream/replies.ts'
+import type { Clock, Timer } from '../../foundation/base/clock.ts'
+import { type DataLink, runScript } from '../../fleet/upstream/data-link.ts'
+import { numbersOf } from '../../fleet/upstream/replies.ts'
 import { APPEND, SWEEP, SWEPT } from './scripts.ts'
 import { MESSAGE_ARGUMENTS, AppendQueue, type Heard } from './append-queue.ts'
 

@@ -1,5 +1,5 @@
 import type { RespValue } from '../../../shared/protocol/resp/types.ts'
-import { textOf, itemsOf } from '../../upstream/replies.ts'
+import { textOf, itemsOf } from '../../fleet/upstream/replies.ts'
 import type { Profile } from '../store.ts'
 
 /** The formats are described in scripts.ts. All texts are byte strings. */

@@ -1,6 +1,6 @@
 import { EVENT_FEED, EVENT_PREFIX } from '../../../shared/protocol/event-channels.ts'
-import { findDenied } from '../../upstream/requirements.ts'
-import { scriptOf } from '../../upstream/script.ts'
+import { findDenied } from '../../fleet/upstream/requirements.ts'
+import { scriptOf } from '../../fleet/upstream/script.ts'
 import { JSON_FIELD } from './json-field.ts'
 
 /** The layout of the keys. A gateway leaves any other alone. */

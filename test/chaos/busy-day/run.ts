@@ -8,7 +8,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { markdownTable } from '../../bench/table.ts'
+import { markdownTable } from '../../../bench/table.ts'
 import { runDay } from './day.ts'
 
 const { values: options } = parseArgs({

@@ -1,5 +1,5 @@
 import { compileGlob, type Glob } from '../../../shared/base/glob.ts'
-import { keySlot } from '../../../server/base/key-slot.ts'
+import { keySlot } from '../../../server/foundation/base/key-slot.ts'
 import {
   NATIVE,
   type History,

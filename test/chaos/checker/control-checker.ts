@@ -1,4 +1,4 @@
-import { isNewer } from '../../../server/control/register.ts'
+import { isNewer } from '../../../server/fleet/control/register.ts'
 import {
   add,
   isBinding,

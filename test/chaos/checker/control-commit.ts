@@ -1,7 +1,7 @@
-import { readKill } from '../../../server/client/shared-kills.ts'
-import { readRow, splitMessage } from '../../../server/control/codec.ts'
-import { splitKey, type Register } from '../../../server/control/register.ts'
-import type { Signature } from '../../../server/control/signature.ts'
+import { readKill } from '../../../server/access/client/shared-kills.ts'
+import { readRow, splitMessage } from '../../../server/fleet/control/codec.ts'
+import { splitKey, type Register } from '../../../server/fleet/control/register.ts'
+import type { Signature } from '../../../server/fleet/control/signature.ts'
 import type { Commit, RegisterValue } from './control-history.ts'
 
 /**

@@ -20,7 +20,7 @@ const PAUSED = `    this.#host.pause()
 export const CONTROL_MUTANTS: readonly ControlMutant[] = [
   {
     name: 'an entry follows the one before it',
-    file: 'server/control/follower.ts',
+    file: 'server/fleet/control/follower.ts',
     search: 'if (logged.previous !== this.position.id) {',
     replace: 'if (false) {',
     faults: ['unheard'],
@@ -28,7 +28,7 @@ export const CONTROL_MUTANTS: readonly ControlMutant[] = [
   },
   {
     name: 'a gateway fences itself before its lease ends',
-    file: 'server/control/shared-control.ts',
+    file: 'server/fleet/control/shared-control.ts',
     search: 'if (this.#parts.clock.monotonicMs() >= this.#lease.servesUntilMs)',
     replace: 'if (false)',
     faults: ['refuse-scripts'],
@@ -36,7 +36,7 @@ export const CONTROL_MUTANTS: readonly ControlMutant[] = [
   },
   {
     name: 'a gateway that is fenced writes nothing of what waits',
-    file: 'server/client/fence.ts',
+    file: 'server/access/client/fence.ts',
     search: 'client.output.withhold()',
     replace: '',
     faults: ['stop-clogged'],
@@ -44,7 +44,7 @@ export const CONTROL_MUTANTS: readonly ControlMutant[] = [
   },
   {
     name: 'nothing is read while sessions are cut',
-    file: 'server/control/follower.ts',
+    file: 'server/fleet/control/follower.ts',
     search: PAUSED,
     replace: PAUSED.replaceAll(/^.*(?:pause|resume)\(\)\n/gm, ''),
     faults: ['crowd'],
@@ -52,28 +52,28 @@ export const CONTROL_MUTANTS: readonly ControlMutant[] = [
   },
   {
     name: 'what the upstream lacks is committed anew',
-    file: 'server/control/follower.ts',
+    file: 'server/fleet/control/follower.ts',
     search: 'if (lacking.length > 0) {',
     replace: 'lacking.length = 0; if (false) {',
     faults: ['flush'],
   },
   {
     name: 'what was applied is on disk',
-    file: 'server/token/revoke/journal.ts',
+    file: 'server/access/token/revoke/journal.ts',
     search: "const written = this.#write(Buffer.from(lines, 'latin1'), registers.length + 1)",
     replace: 'const written = Promise.resolve(true)',
     faults: ['kill-all'],
   },
   {
     name: 'an entry has the signature of a gateway',
-    file: 'server/control/signature.ts',
+    file: 'server/fleet/control/signature.ts',
     search: "? undefined : 'forged'",
     replace: '? undefined : undefined',
     faults: ['forge'],
   },
   {
     name: 'an edit follows the version before it',
-    file: 'server/control/scripts.ts',
+    file: 'server/fleet/control/scripts.ts',
     search: 'isWritten = storedVersion == replaces',
     replace: 'isWritten = true',
     faults: [],
@@ -83,7 +83,7 @@ export const CONTROL_MUTANTS: readonly ControlMutant[] = [
   },
   {
     name: 'a kill is for what was there when it was ordered',
-    file: 'server/client/shared-kills.ts',
+    file: 'server/access/client/shared-kills.ts',
     search: 'Math.max(0, this.#upstreamMs() - atMs)',
     replace: '0',
     faults: ['replay-kills'],
@@ -91,7 +91,7 @@ export const CONTROL_MUTANTS: readonly ControlMutant[] = [
   },
   {
     name: 'a kill reaches the WebSockets of other gateways',
-    file: 'server/client/shared-kills.ts',
+    file: 'server/access/client/shared-kills.ts',
     search: 'killClients(this.#clients, order, ',
     replace: "killClients(this.#clients, { ...order, transport: 'tcp' }, ",
     faults: [],
@@ -100,7 +100,7 @@ export const CONTROL_MUTANTS: readonly ControlMutant[] = [
   },
   {
     name: 'a commit reaches the other gateways',
-    file: 'server/control/follower.ts',
+    file: 'server/fleet/control/follower.ts',
     search: 'const applied = this.#putInForce(ledger.newer(registers), change)',
     // Users do: without roles nobody would have anything to lose.
     replace:

@@ -1,4 +1,4 @@
-import { controlNames } from '../../../server/control/names.ts'
+import { controlNames } from '../../../server/fleet/control/names.ts'
 import type { Node } from '../../support/topologies/node.ts'
 import type { Stage } from '../stage.ts'
 

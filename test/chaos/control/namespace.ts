@@ -1,10 +1,14 @@
 import { IDS_PER_NODE } from '../../../shared/base/id.ts'
-import type { ControlEntry } from '../../../server/control/entry.ts'
-import { splitKey, type Register } from '../../../server/control/register.ts'
-import { RedisStore } from '../../../server/control/redis-store.ts'
-import { NO_SIGNATURE, signatureBy, type Signature } from '../../../server/control/signature.ts'
-import { newId } from '../../../server/control/shared-control.ts'
-import type { Revocation } from '../../../server/token/revoke/revocation.ts'
+import type { ControlEntry } from '../../../server/fleet/control/entry.ts'
+import { splitKey, type Register } from '../../../server/fleet/control/register.ts'
+import { RedisStore } from '../../../server/fleet/control/redis-store.ts'
+import {
+  NO_SIGNATURE,
+  signatureBy,
+  type Signature,
+} from '../../../server/fleet/control/signature.ts'
+import { newId } from '../../../server/fleet/control/shared-control.ts'
+import type { Revocation } from '../../../server/access/token/revoke/revocation.ts'
 import type { CommandArgument } from '../../../shared/protocol/resp/command.ts'
 import type { FinalState } from '../checker/control-history.ts'
 import { NATIVE } from '../checker/history.ts'

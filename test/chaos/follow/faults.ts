@@ -1,5 +1,5 @@
 import { setTimeout as wait } from 'node:timers/promises'
-import { keySlot } from '../../../server/base/key-slot.ts'
+import { keySlot } from '../../../server/foundation/base/key-slot.ts'
 import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { textOf, waitUntil } from '../../support/topologies/ask-node.ts'
 import type { GatewayProcess } from '../../support/topologies/gateway.ts'

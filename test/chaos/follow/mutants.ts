@@ -65,7 +65,7 @@ export const HISTORY_MUTANTS: readonly HistoryMutant[] = [
   {
     name: 'a revocation replies before it takes effect',
     breaks: 'revocation stops replay',
-    file: 'server/token/revoke/enforcement.ts',
+    file: 'server/access/token/revoke/enforcement.ts',
     search: 'act(client, grant)',
     replace: 'setTimeout(() => act(client, grant), 5000)',
     faults: ['revoke-replay'],
@@ -73,7 +73,7 @@ export const HISTORY_MUTANTS: readonly HistoryMutant[] = [
   {
     name: "clients may publish a sender's note",
     breaks: 'unforgeable sender',
-    file: 'server/broker/redis/topology/shared-upstream.ts',
+    file: 'server/fleet/broker/redis/topology/shared-upstream.ts',
     search: 'head.startsWith(RESERVED_PREFIX) ? RESERVED : undefined',
     replace: 'undefined',
     faults: ['script-flush'],
@@ -81,7 +81,7 @@ export const HISTORY_MUTANTS: readonly HistoryMutant[] = [
   {
     name: 'password users get a sender',
     breaks: 'unforgeable sender',
-    file: 'server/command/pubsub/publish.ts',
+    file: 'server/commands/command/pubsub/publish.ts',
     search: 'identity.token && identity.user.name',
     replace: 'identity.user.name',
     faults: [],
@@ -105,7 +105,7 @@ export const HISTORY_MUTANTS: readonly HistoryMutant[] = [
   {
     name: 'a replaced master is not observed',
     breaks: 'no silent loss',
-    file: 'server/broker/redis/topology/single.ts',
+    file: 'server/fleet/broker/redis/topology/single.ts',
     search: 'this.lostEverywhere(fromMs)',
     replace: '{}',
     topology: 'sentinel',
@@ -122,7 +122,7 @@ export const HISTORY_MUTANTS: readonly HistoryMutant[] = [
   {
     name: 'a tombstone is ignored',
     breaks: 'a clean stop blocks no revocation',
-    file: 'server/control/shared-control.ts',
+    file: 'server/fleet/control/shared-control.ts',
     search: '#noteStopped(id: string): void {',
     replace: '#noteStopped(id: string): void { return',
     faults: ['rolling-restart'],

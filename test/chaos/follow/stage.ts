@@ -1,6 +1,6 @@
 import { readMember, type Member } from '../../../server/history/upstream/members.ts'
 import { historyNames } from '../../../server/history/upstream/names.ts'
-import { keySlot } from '../../../server/base/key-slot.ts'
+import { keySlot } from '../../../server/foundation/base/key-slot.ts'
 import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { textOf, waitUntil } from '../../support/topologies/ask-node.ts'
 import type { GatewayProcess, Setup } from '../../support/topologies/gateway.ts'

@@ -6,14 +6,14 @@ export interface GuardMutant {
   readonly replace: string
 }
 
-const DISPATCH = 'server/command/dispatch.ts'
-const NAMES = 'server/command/guards/names.ts'
-const RATES = 'server/client/rates.ts'
-const REQUESTED = 'server/delivery/requested-output.ts'
-const ROUTES = 'server/http/client-routes/client-routes.ts'
-const UNSENT = 'server/http/client-routes/unsent.ts'
-const SUBSCRIPTIONS = 'server/command/guards/subscriptions.ts'
-const TABLE = 'server/command/table.ts'
+const DISPATCH = 'server/commands/command/dispatch.ts'
+const NAMES = 'server/commands/command/guards/names.ts'
+const RATES = 'server/access/client/rates.ts'
+const REQUESTED = 'server/core/delivery/requested-output.ts'
+const ROUTES = 'server/net/http/client-routes/client-routes.ts'
+const UNSENT = 'server/net/http/client-routes/unsent.ts'
+const SUBSCRIPTIONS = 'server/commands/command/guards/subscriptions.ts'
+const TABLE = 'server/commands/command/table.ts'
 
 const EDITS: readonly (readonly [name: string, file: string, search: string, replace: string])[] = [
   ['name length', NAMES, 'name.length > maxBytes', 'false'],
@@ -41,7 +41,7 @@ const EDITS: readonly (readonly [name: string, file: string, search: string, rep
   ['upstream subscriptions over HTTP', SUBSCRIPTIONS, '!client.isWebSocket', 'false'],
   [
     'throttle after a wait',
-    'server/transport/connection.ts',
+    'server/net/transport/connection.ts',
     '() => {\n        if (!this.#throttle())',
     '() => {',
   ],
@@ -50,21 +50,21 @@ const EDITS: readonly (readonly [name: string, file: string, search: string, rep
   ['API: web pages', ROUTES, 'if (fromPage) return fromPage', ''],
   [
     'API: tokens',
-    'server/http/access/authenticate.ts',
+    'server/net/http/access/authenticate.ts',
     "client.origin.transport !== 'api'",
     'true',
   ],
-  ['API: users', 'server/auth/login.ts', 'allowed.includes(name)', 'true'],
+  ['API: users', 'server/access/auth/login.ts', 'allowed.includes(name)', 'true'],
   [
     'API: separate logins',
-    'server/http/client-routes/logins.ts',
+    'server/net/http/client-routes/logins.ts',
     "(client.origin.transport === 'api') !== (kind === 'operation')",
     'false',
   ],
   ['reply rate', REQUESTED, 'if (waitMs === 0) return undefined', 'return undefined'],
   [
     'reply rate after a load',
-    'server/command/history/when-loaded.ts',
+    'server/commands/command/history/when-loaded.ts',
     'client.output.requested?.whenEarned()',
     'undefined',
   ],
@@ -73,13 +73,13 @@ const EDITS: readonly (readonly [name: string, file: string, search: string, rep
   ['pacing', REQUESTED, 'this.exemptBytes <= MAX_UNSENT_BYTES', 'true'],
   [
     'exemption of paced replies',
-    'server/delivery/output.ts',
+    'server/core/delivery/output.ts',
     '(this.requested?.exemptBytes ?? 0)',
     '0',
   ],
   [
     'output limit of tokens over RESP',
-    'server/client/output-limits.ts',
+    'server/access/client/output-limits.ts',
     'isUnbounded && identity.token',
     'false',
   ],
@@ -95,13 +95,13 @@ const EDITS: readonly (readonly [name: string, file: string, search: string, rep
   ['redaction in wrappers', TABLE, 'if (inner === undefined) return false', 'return false'],
   [
     'description of channels',
-    'server/command/presence/presence.ts',
+    'server/commands/command/presence/presence.ts',
     ', channels: { ...ONE_ROOM, last: -1 }',
     '',
   ],
   [
     'description of a reply size',
-    'server/command/history/history.ts',
+    'server/commands/command/history/history.ts',
     '...LISTING, channels: ONE_CHANNEL }',
     '...PLAIN, channels: ONE_CHANNEL }',
   ],

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type pg from 'pg'
-import { createOutbox } from '../../../server/library/index.ts'
+import { createOutbox } from '../../../server/backend/index.ts'
 import { openReader, tokenOf, type Reader } from '../../support/outbox/reader.ts'
 import { connectDatabase } from '../../support/topologies/postgres.ts'
 import type { Arrival, Transaction } from './checker.ts'

@@ -9,7 +9,7 @@ interface OutboxMutant extends Edit {
 export const OUTBOX_MUTANTS: readonly OutboxMutant[] = [
   {
     name: 'a batch deletes all ids up to its last, as a cursor would',
-    file: 'server/outbox/tables.ts',
+    file: 'server/net/outbox/tables.ts',
     search: 'delete from respcast.outbox where ${among(done)}',
     replace: 'delete from respcast.outbox where id <= ${done.at(-1)?.id}',
     breaks: 1,
@@ -17,7 +17,7 @@ export const OUTBOX_MUTANTS: readonly OutboxMutant[] = [
   },
   {
     name: 'a stalled relay keeps its lock',
-    file: 'server/outbox/tables.ts',
+    file: 'server/net/outbox/tables.ts',
     search: 'const STALL_MS = 5_000',
     replace: 'const STALL_MS = 0',
     breaks: 1,
@@ -25,7 +25,7 @@ export const OUTBOX_MUTANTS: readonly OutboxMutant[] = [
   },
   {
     name: 'the rows of a batch are not sorted by id',
-    file: 'server/outbox/tables.ts',
+    file: 'server/net/outbox/tables.ts',
     search: '${BATCH_BYTES} order by id',
     replace: '${BATCH_BYTES} order by id desc',
     breaks: 2,
@@ -33,7 +33,7 @@ export const OUTBOX_MUTANTS: readonly OutboxMutant[] = [
   },
   {
     name: 'publishes do not wait for a revocation',
-    file: 'server/outbox/perform.ts',
+    file: 'server/net/outbox/perform.ts',
     search: '? await this.#revokeAll(batch, run, result)',
     replace: '? (this.#revokeAll(batch, run, result).catch(() => {}), run.length)',
     breaks: 3,
@@ -41,7 +41,7 @@ export const OUTBOX_MUTANTS: readonly OutboxMutant[] = [
   },
   {
     name: 'the cutoff is the time of the call, before the commit',
-    file: 'server/outbox/perform.ts',
+    file: 'server/net/outbox/perform.ts',
     search: '{ ...input, beforeMs }',
     replace: '{ ...input, beforeMs: Math.ceil(row.time / 1000) }',
     breaks: 3,
@@ -50,7 +50,7 @@ export const OUTBOX_MUTANTS: readonly OutboxMutant[] = [
   },
   {
     name: 'a repeat has another id',
-    file: 'server/outbox/perform.ts',
+    file: 'server/net/outbox/perform.ts',
     search: '${row.id} ${row.time} ${at}',
     replace: '${Math.random()}',
     breaks: 4,
@@ -58,7 +58,7 @@ export const OUTBOX_MUTANTS: readonly OutboxMutant[] = [
   },
   {
     name: 'an unknown operation is set aside',
-    file: 'server/outbox/perform.ts',
+    file: 'server/net/outbox/perform.ts',
     search: 'if (call instanceof Hold) return { calls, hold: call }\n      calls.push(call)',
     replace: 'calls.push(call instanceof Hold ? { row, error: call.message } : call)',
     breaks: 5,
@@ -66,7 +66,7 @@ export const OUTBOX_MUTANTS: readonly OutboxMutant[] = [
   },
   {
     name: 'any server may relay',
-    file: 'server/outbox/ownership.ts',
+    file: 'server/net/outbox/ownership.ts',
     search: 'if (keys.length === 0 ||',
     replace: 'if (true ||',
     breaks: 6,

@@ -1,4 +1,4 @@
-import { SCHEMA_SQL } from '../../../server/outbox/schema.ts'
+import { SCHEMA_SQL } from '../../../server/net/outbox/schema.ts'
 import { openReader, type Reader } from '../../support/outbox/reader.ts'
 import { waitUntil } from '../../support/topologies/ask-node.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'

@@ -1,4 +1,4 @@
-import { createBackend, type Backend, type BackendOptions } from '../../../server/library/index.ts'
+import { createBackend, type Backend, type BackendOptions } from '../../../server/backend/index.ts'
 import { MAX_BATCH_MESSAGES } from '../../../shared/protocol/retry-window.ts'
 import { BACKEND_ENV } from '../../support/application/backend-library.ts'
 import type { Dice } from '../../support/model/dice.ts'

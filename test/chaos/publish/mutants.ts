@@ -2,21 +2,21 @@
 export const PUBLISH_MUTANTS = [
   {
     name: 'ids are not checked',
-    file: 'server/broker/redis/once-script.ts',
+    file: 'server/fleet/broker/redis/once-script.ts',
     search: 'if first then return',
     replace: 'if false then return',
     breaks: 'at most once',
   },
   {
     name: 'each gateway has its own ids',
-    file: 'server/broker/redis/topology/shared-upstream.ts',
+    file: 'server/fleet/broker/redis/topology/shared-upstream.ts',
     search: 'if (!this.sharesIds)',
     replace: 'if (true)',
     breaks: 'at most once',
   },
   {
     name: 'a pipeline continues after a failure',
-    file: 'server/command/guards/pipeline.ts',
+    file: 'server/commands/command/guards/pipeline.ts',
     search: 'if (isFinal && ',
     replace: 'if (',
     breaks: 'in order',
@@ -37,7 +37,7 @@ export const PUBLISH_MUTANTS = [
   },
   {
     name: 'a message ends with its sender',
-    file: 'server/command/dispatch.ts',
+    file: 'server/commands/command/dispatch.ts',
     search: '!this.#hooked.reauthorize(client)',
     replace: 'true',
     breaks: 'stored messages arrive',

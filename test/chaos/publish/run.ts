@@ -12,7 +12,7 @@
  */
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { percentile } from '../../bench/statistics.ts'
+import { percentile } from '../../../bench/statistics.ts'
 import { buildMutant, removeMutants } from '../mutants.ts'
 import { PUBLISH_MUTANTS } from './mutants.ts'
 import { publishChaos, type PublishReport } from './publish-chaos.ts'

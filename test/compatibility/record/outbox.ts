@@ -1,8 +1,8 @@
 // Records the fixture of the outbox's current format: node test/compatibility/record/outbox.ts
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { createOutbox } from '../../../server/library/index.ts'
-import { OUTBOX_FORMAT, SCHEMA_SQL } from '../../../server/outbox/schema.ts'
+import { createOutbox } from '../../../server/backend/index.ts'
+import { OUTBOX_FORMAT, SCHEMA_SQL } from '../../../server/net/outbox/schema.ts'
 import { ROOT } from '../../support/process.ts'
 import { waitUntil } from '../../support/topologies/ask-node.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'

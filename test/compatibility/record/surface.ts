@@ -32,7 +32,7 @@ export async function recordSurface(recording: Recording): Promise<void> {
   const dir = newFolder(recording)
   createDataDirectory(dir, { hasHistory: true, exposesAdmin: true })
   const server = await startProcess(root, { dir })
-  const { directiveNames } = (await load(root, 'server/config/directives.ts')) as {
+  const { directiveNames } = (await load(root, 'server/foundation/config/directives.ts')) as {
     directiveNames: () => Iterable<[string, unknown]>
   }
   const surface: Surface = {

@@ -3,8 +3,8 @@ import { once } from 'node:events'
 import { realpathSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
-import type { attach } from '../../../server/embed.ts'
-import type { defineChannels } from '../../../server/library/index.ts'
+import type { attach } from '../../../server/index.ts'
+import type { defineChannels } from '../../../server/backend/index.ts'
 
 /** The state of an embedded server, below its working folder. */
 export const EMBEDDED_FOLDER = '.respcast/embedded'

@@ -1,6 +1,6 @@
 import { onTestFinished } from 'vitest'
-import { systemClock } from '../../../server/base/clock.ts'
-import { mintToken } from '../../../server/token/mint.ts'
+import { systemClock } from '../../../server/foundation/base/clock.ts'
+import { mintToken } from '../../../server/access/token/mint.ts'
 import { connect, type RespcastClient } from '../../../web/client/index.ts'
 import { ask } from '../../support/wire/ask.ts'
 import { ENVIRONMENT } from '../../support/client/browser-client.ts'

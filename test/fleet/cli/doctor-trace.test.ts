@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { createBackend } from '../../../server/library/index.ts'
+import { createBackend } from '../../../server/backend/index.ts'
 import { connectBrowser } from '../../support/client/browser-client.ts'
 import { freePort } from '../../support/network/free-port.ts'
 import { backendUser, commandWith, envOf } from '../../support/programs/command-env.ts'

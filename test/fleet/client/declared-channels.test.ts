@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { defineChannels } from '../../../server/library/index.ts'
+import { defineChannels } from '../../../server/backend/index.ts'
 import { openPage, startApplication } from '../../support/application/declared.ts'
 import { Node } from '../../support/topologies/node.ts'
 

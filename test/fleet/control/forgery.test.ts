@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { UNSIGNED } from '../../../server/control/signature.ts'
+import { UNSIGNED } from '../../../server/fleet/control/signature.ts'
 import { forge, FORGERIES } from '../../chaos/control/forger.ts'
 import { KEY } from '../../chaos/control/namespace.ts'
 import { folderWith } from '../../support/folder.ts'

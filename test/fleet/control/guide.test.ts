@@ -1,6 +1,6 @@
 import { runInNewContext } from 'node:vm'
 import { describe, expect, test } from 'vitest'
-import { createBackend } from '../../../server/library/index.ts'
+import { createBackend } from '../../../server/backend/index.ts'
 import { blockUnder } from '../../support/manual/doc-block.ts'
 import { DEFAULT_USER } from '../../support/wire/opened.ts'
 import { RealFleet, tokenOf } from '../../support/upstream/real-fleet.ts'

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { RedisStore } from '../../../server/control/redis-store.ts'
-import { newId } from '../../../server/control/shared-control.ts'
-import { NO_SIGNATURE } from '../../../server/control/signature.ts'
+import { RedisStore } from '../../../server/fleet/control/redis-store.ts'
+import { newId } from '../../../server/fleet/control/shared-control.ts'
+import { NO_SIGNATURE } from '../../../server/fleet/control/signature.ts'
 import { DirectLine } from '../../support/upstream/direct-line.ts'
 import { eventually, RealFleet } from '../../support/upstream/real-fleet.ts'
 

@@ -1,6 +1,6 @@
 /** What this release never reads, but has to write because a gateway of 0.6.0 reads it. */
 import { expect, test } from 'vitest'
-import { itemsOf } from '../../../server/upstream/replies.ts'
+import { itemsOf } from '../../../server/fleet/upstream/replies.ts'
 import { textOf } from '../../support/topologies/ask-node.ts'
 import { RealFleet } from '../../support/upstream/real-fleet.ts'
 

@@ -1,11 +1,15 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import type { ControlEntry } from '../../../server/control/entry.ts'
-import type { NodeRecord } from '../../../server/control/membership/node.ts'
-import { RedisStore } from '../../../server/control/redis-store.ts'
-import { isNewer, type Register } from '../../../server/control/register.ts'
-import { NO_SIGNATURE, signatureBy, type Signature } from '../../../server/control/signature.ts'
-import type { CommitAnswer, Heartbeat, LogTail } from '../../../server/control/store.ts'
-import { keySlot } from '../../../server/base/key-slot.ts'
+import type { ControlEntry } from '../../../server/fleet/control/entry.ts'
+import type { NodeRecord } from '../../../server/fleet/control/membership/node.ts'
+import { RedisStore } from '../../../server/fleet/control/redis-store.ts'
+import { isNewer, type Register } from '../../../server/fleet/control/register.ts'
+import {
+  NO_SIGNATURE,
+  signatureBy,
+  type Signature,
+} from '../../../server/fleet/control/signature.ts'
+import type { CommitAnswer, Heartbeat, LogTail } from '../../../server/fleet/control/store.ts'
+import { keySlot } from '../../../server/foundation/base/key-slot.ts'
 import { DirectLine } from '../../support/upstream/direct-line.ts'
 import { opener } from '../../support/wire/opened.ts'
 import { isRedis70 } from '../../support/programs/programs.ts'

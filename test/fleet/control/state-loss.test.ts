@@ -2,7 +2,7 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, test } from 'vitest'
-import { encodeEntry } from '../../../server/token/revoke/log.ts'
+import { encodeEntry } from '../../../server/access/token/revoke/log.ts'
 import {
   fieldsOf,
   eventually,

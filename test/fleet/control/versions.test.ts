@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { RESPCAST_VERSION } from '../../../server/base/version.ts'
-import { itemsOf } from '../../../server/upstream/replies.ts'
+import { RESPCAST_VERSION } from '../../../server/foundation/base/version.ts'
+import { itemsOf } from '../../../server/fleet/upstream/replies.ts'
 import { textOf } from '../../support/topologies/ask-node.ts'
 import { eventually, RealFleet } from '../../support/upstream/real-fleet.ts'
 

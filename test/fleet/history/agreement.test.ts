@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { VOTE_MS } from '../../../server/history/upstream/agreement.ts'
-import { itemsOf } from '../../../server/upstream/replies.ts'
+import { itemsOf } from '../../../server/fleet/upstream/replies.ts'
 import { eventually, RealFleet, type Member } from '../../support/upstream/real-fleet.ts'
 import { textOf } from '../../support/topologies/ask-node.ts'
 

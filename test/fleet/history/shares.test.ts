@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { prefixOf } from '../../../server/history/shares.ts'
-import { itemsOf } from '../../../server/upstream/replies.ts'
+import { itemsOf } from '../../../server/fleet/upstream/replies.ts'
 import { Dice } from '../../support/model/dice.ts'
 import { LineConnection } from '../../support/wire/line-connection.ts'
 import { eventually, RealFleet } from '../../support/upstream/real-fleet.ts'

@@ -1,6 +1,6 @@
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { historyNames } from '../../../server/history/upstream/names.ts'
-import { keySlot } from '../../../server/base/key-slot.ts'
+import { keySlot } from '../../../server/foundation/base/key-slot.ts'
 import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { LineConnection } from '../../support/wire/line-connection.ts'
 import { eventually, tokenOf } from '../../support/upstream/real-fleet.ts'

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { UNKNOWN } from '../../../server/broker/answer.ts'
+import { UNKNOWN } from '../../../server/fleet/broker/answer.ts'
 import { connectBrowser } from '../../support/client/browser-client.ts'
 import { startRelay, usePostgres } from '../../support/outbox/bed.ts'
 import { openReader, tokenOf } from '../../support/outbox/reader.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { SCHEMA_SQL } from '../../../server/outbox/schema.ts'
+import { SCHEMA_SQL } from '../../../server/net/outbox/schema.ts'
 import { namedBlock } from '../../support/manual/named-blocks.ts'
 import { startRelay, usePostgres } from '../../support/outbox/bed.ts'
 import { commandHere } from '../../support/process.ts'

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { OUTBOX_FORMAT, SCHEMA_SQL } from '../../../server/outbox/schema.ts'
+import { OUTBOX_FORMAT, SCHEMA_SQL } from '../../../server/net/outbox/schema.ts'
 import { startRelay, usePostgres } from '../../support/outbox/bed.ts'
 import { ROOT } from '../../support/process.ts'
 

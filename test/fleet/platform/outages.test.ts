@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
-import { createBackend, defineChannels } from '../../../server/library/index.ts'
+import { createBackend, defineChannels } from '../../../server/backend/index.ts'
 import { tokenRequest } from '../../support/application/declared.ts'
 import { connectPages } from '../../support/client/fallback-client.ts'
 import { folderWith } from '../../support/folder.ts'

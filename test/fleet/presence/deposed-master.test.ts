@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { keySlot } from '../../../server/base/key-slot.ts'
+import { keySlot } from '../../../server/foundation/base/key-slot.ts'
 import { LineConnection } from '../../support/wire/line-connection.ts'
 import { connectRaw } from '../../support/wire/resp-client.ts'
 import { eventually, RealFleet, tokenOf, type Member } from '../../support/upstream/real-fleet.ts'

@@ -1,11 +1,16 @@
 /** Publishes with ids that a gateway sends to its upstream together. */
 import { expect, onTestFinished, test } from 'vitest'
-import { invokeInProcess } from '../../../server/api/in-process.ts'
-import { NOT_PUBLISHED, UNKNOWN, type PublishAnswer } from '../../../server/broker/answer.ts'
-import { PUBLISH_DENIED } from '../../../server/broker/broker.ts'
-import { digestOf, idLimitsOf, KEY_REUSED, type Once } from '../../../server/broker/once/once.ts'
-import { payloadOf } from '../../../server/delivery/segment.ts'
-import { keySlot } from '../../../server/base/key-slot.ts'
+import { invokeInProcess } from '../../../server/net/api/in-process.ts'
+import { NOT_PUBLISHED, UNKNOWN, type PublishAnswer } from '../../../server/fleet/broker/answer.ts'
+import { PUBLISH_DENIED } from '../../../server/fleet/broker/broker.ts'
+import {
+  digestOf,
+  idLimitsOf,
+  KEY_REUSED,
+  type Once,
+} from '../../../server/fleet/broker/once/once.ts'
+import { payloadOf } from '../../../server/core/delivery/segment.ts'
+import { keySlot } from '../../../server/foundation/base/key-slot.ts'
 import { gatewayOn } from '../../support/upstream/gateway-on.ts'
 import { LineConnection } from '../../support/wire/line-connection.ts'
 import { eventually } from '../../support/upstream/real-fleet.ts'

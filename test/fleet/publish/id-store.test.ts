@@ -1,9 +1,14 @@
 /** The script that keeps the ids of XPUBLISH, on a real server and with a simulated clock. */
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
-import { digestOf, KEY_REUSED, type IdLimits, type Once } from '../../../server/broker/once/once.ts'
-import { OnceBatch } from '../../../server/broker/redis/once-batch.ts'
-import { PUBLISH_ONCE, SWEEP_IDS } from '../../../server/broker/redis/once-script.ts'
-import { payloadOf } from '../../../server/delivery/segment.ts'
+import {
+  digestOf,
+  KEY_REUSED,
+  type IdLimits,
+  type Once,
+} from '../../../server/fleet/broker/once/once.ts'
+import { OnceBatch } from '../../../server/fleet/broker/redis/once-batch.ts'
+import { PUBLISH_ONCE, SWEEP_IDS } from '../../../server/fleet/broker/redis/once-script.ts'
+import { payloadOf } from '../../../server/core/delivery/segment.ts'
 import { ask } from '../../support/wire/ask.ts'
 import { Dice } from '../../support/model/dice.ts'
 import { connectRaw, type RawClient } from '../../support/wire/resp-client.ts'

@@ -1,8 +1,8 @@
 /** The backend library at a gateway. */
 import { fastify } from 'fastify'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { respcast } from '../../../server/embed.ts'
-import { ownIdsSuite } from '../../integration/backend-library/own-ids.suite.ts'
+import { respcast } from '../../../server/index.ts'
+import { ownIdsSuite } from '../../integration/backend/own-ids.suite.ts'
 import {
   BACKEND_ENV,
   backendAt,

@@ -1,8 +1,8 @@
 /** XPUBLISH and Idempotency-Key across gateways. */
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { PUBLISH_DENIED } from '../../../server/broker/broker.ts'
-import { digestOf } from '../../../server/broker/once/once.ts'
-import { keySlot } from '../../../server/base/key-slot.ts'
+import { PUBLISH_DENIED } from '../../../server/fleet/broker/broker.ts'
+import { digestOf } from '../../../server/fleet/broker/once/once.ts'
+import { keySlot } from '../../../server/foundation/base/key-slot.ts'
 import { callerAt, gatewayOn, type Caller } from '../../support/upstream/gateway-on.ts'
 import { HttpClient } from '../../support/wire/http-client.ts'
 import { LineConnection } from '../../support/wire/line-connection.ts'

@@ -1,5 +1,8 @@
 import { test } from 'vitest'
-import { COMPRESSING, expectCompression } from '../../integration/delivery/expect-compression.ts'
+import {
+  COMPRESSING,
+  expectCompression,
+} from '../../integration/core/delivery/expect-compression.ts'
 import { gatewayOn } from '../../support/upstream/gateway-on.ts'
 import { RealFleet } from '../../support/upstream/real-fleet.ts'
 

@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { connect, createServer } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
-import { createBackend, defineChannels } from '../../../server/library/index.ts'
+import { createBackend, defineChannels } from '../../../server/backend/index.ts'
 import { openPage, startApplication, tokenRequest } from '../../support/application/declared.ts'
 import { startInstance } from '../../support/platform/platform.ts'
 import { VARIABLES } from '../../support/platform/variables.ts'

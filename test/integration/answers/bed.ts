@@ -1,7 +1,7 @@
 import { Chat } from '@ai-sdk/react'
 import { expect, onTestFinished } from 'vitest'
 import { RespcastChatTransport } from '../../../web/ai/index.ts'
-import { answerChannels, answerRoutes } from '../../../server/library/answers/index.ts'
+import { answerChannels, answerRoutes } from '../../../server/backend/answers/index.ts'
 import { BACKEND_ACL, backendAt } from '../../support/application/backend-library.ts'
 import { connectBrowser } from '../../support/client/browser-client.ts'
 import { manualSource } from '../../support/client/streams.ts'

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { z } from 'zod'
-import { createBackend, defineChannels, payload } from '../../../server/library/index.ts'
+import { createBackend, defineChannels, payload } from '../../../server/backend/index.ts'
 import { publishStore } from '../../../web/bindings/store/index.ts'
 import { printedLines, startApplication, tokenRequest } from '../../support/application/declared.ts'
 import { connectPages, PAGE_TRANSPORTS } from '../../support/client/fallback-client.ts'

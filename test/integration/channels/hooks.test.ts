@@ -1,7 +1,7 @@
 import { json } from 'node:stream/consumers'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { z } from 'zod'
-import { createBackend, defineChannels, payload } from '../../../server/library/index.ts'
+import { createBackend, defineChannels, payload } from '../../../server/backend/index.ts'
 import { BACKEND_ENV, listening } from '../../support/application/backend-library.ts'
 import { printedLines, startApplication } from '../../support/application/declared.ts'
 import { freePort } from '../../support/network/free-port.ts'

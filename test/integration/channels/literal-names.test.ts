@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { defineChannels } from '../../../server/library/index.ts'
+import { defineChannels } from '../../../server/backend/index.ts'
 import { startApplication, tokenRequest } from '../../support/application/declared.ts'
 import { connectBrowser } from '../../support/client/browser-client.ts'
 

@@ -1,5 +1,5 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import { defineChannels } from '../../../server/library/index.ts'
+import { defineChannels } from '../../../server/backend/index.ts'
 import { Link } from '../../../web/client/connection/link.ts'
 import {
   channelStore,

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import express from 'express'
 import { fastify } from 'fastify'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import { defineChannels } from '../../../server/library/index.ts'
+import { defineChannels } from '../../../server/backend/index.ts'
 import { listening } from '../../support/application/backend-library.ts'
 import { startApplication } from '../../support/application/declared.ts'
 

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { createBackend, defineChannels } from '../../../server/library/index.ts'
+import { createBackend, defineChannels } from '../../../server/backend/index.ts'
 import { listening } from '../../support/application/backend-library.ts'
 import { printedLines, startApplication, tokenRequest } from '../../support/application/declared.ts'
 

@@ -4,7 +4,7 @@ import { parseEnv } from 'node:util'
 import express from 'express'
 import { expect, onTestFinished, test } from 'vitest'
 import { z } from 'zod'
-import { createBackend, defineChannels, payload } from '../../../server/library/index.ts'
+import { createBackend, defineChannels, payload } from '../../../server/backend/index.ts'
 import { listening } from '../../support/application/backend-library.ts'
 import {
   grantsOf,

@@ -1,7 +1,7 @@
 import { runInNewContext } from 'node:vm'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { z } from 'zod'
-import { createBackend, defineChannels, payload } from '../../../server/library/index.ts'
+import { createBackend, defineChannels, payload } from '../../../server/backend/index.ts'
 import { publishStore } from '../../../web/bindings/store/index.ts'
 import { TestServer } from '../../../web/testing/index.ts'
 import { startApplication } from '../../support/application/declared.ts'

@@ -11,8 +11,8 @@ import { TEST_SECRET, type TestGateway } from '../../support/server.ts'
 import { eventually, opener } from '../../support/wire/opened.ts'
 import { folderWith } from '../../support/folder.ts'
 import { runHere } from '../../support/process.ts'
-import { checkConfiguration } from '../../../server/cli/check.ts'
-import { RespcastError } from '../../../server/base/errors.ts'
+import { checkConfiguration } from '../../../server/host/cli/check.ts'
+import { RespcastError } from '../../../server/foundation/base/errors.ts'
 
 const open = opener()
 

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { ALL_COMMANDS } from '../../../server/command/commands.ts'
+import { ALL_COMMANDS } from '../../../server/commands/command/commands.ts'
 import { connectRaw } from '../../support/wire/resp-client.ts'
 import { Peer, until, type GuardBed } from './bed.ts'
 import { argumentNames, sampleOf, SUBJECTS } from './subjects.ts'

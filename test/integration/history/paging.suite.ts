@@ -7,7 +7,7 @@ import { wordsOf } from '../../support/core/history-bed.ts'
 import { LineConnection } from '../../support/wire/line-connection.ts'
 import { startServer, type TestGateway } from '../../support/server.ts'
 import type { Directives } from '../../support/core/settings.ts'
-import { notReady } from '../../../server/command/server/readiness.ts'
+import { notReady } from '../../../server/commands/command/server/readiness.ts'
 import { TestServer } from '../../../web/testing/index.ts'
 import { openerOf } from '../../unit/web/client/support/fake-tabs.ts'
 

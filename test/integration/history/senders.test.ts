@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { defineChannels } from '../../../server/library/index.ts'
+import { defineChannels } from '../../../server/backend/index.ts'
 import { startApplication, tokenRequest } from '../../support/application/declared.ts'
 import { connectPages, PAGE_TRANSPORTS } from '../../support/client/fallback-client.ts'
 

@@ -52,9 +52,9 @@ test.each(STEPS)('$name builds the same files from its inputs alone', async (ste
 })
 
 test.each([
-  ['server/core.ts', 'server man commonjs package'],
-  ['server/library/index.ts', 'server man commonjs package'],
-  ['server/library/checks.ts', 'server man bindings commonjs package'],
+  ['server/host/core.ts', 'server man commonjs package'],
+  ['server/backend/index.ts', 'server man commonjs package'],
+  ['server/backend/checks.ts', 'server man bindings commonjs package'],
   ['web/client/index.ts', 'client bindings page console commonjs package'],
   ['web/client/tabs/tabs-worker.ts', 'client bindings commonjs package'],
   ['web/style/base.css', 'page console'],

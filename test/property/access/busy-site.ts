@@ -1,7 +1,7 @@
 // A token route and many pages in virtual time. The pages ask again as the client does, but need no server.
 
 import { onTestFinished, vi } from 'vitest'
-import { createBackend, defineChannels } from '../../../server/library/index.ts'
+import { createBackend, defineChannels } from '../../../server/backend/index.ts'
 import { claimsOf } from '../../../shared/token/decode.ts'
 import { Dice } from '../../support/model/dice.ts'
 import { printedLines } from '../../support/application/declared.ts'

@@ -2,12 +2,12 @@
 // A third of the seeds go on with repeated calls, a full quota and a lowered `jwt-max-lifetime`.
 
 import { expect, onTestFinished, test, vi } from 'vitest'
-import * as settling from '../../../server/token/revoke/settling.ts'
-import { SubjectIndex } from '../../../server/token/revoke/subjects.ts'
-import { RevocationTable } from '../../../server/token/revoke/table.ts'
+import * as settling from '../../../server/access/token/revoke/settling.ts'
+import { SubjectIndex } from '../../../server/access/token/revoke/subjects.ts'
+import { RevocationTable } from '../../../server/access/token/revoke/table.ts'
 import { claimsOf } from '../../../shared/token/decode.ts'
-import { CallbackBudget } from '../../../server/library/channels/callback-budget.ts'
-import { Lane } from '../../../server/library/channels/callback-lane.ts'
+import { CallbackBudget } from '../../../server/backend/channels/callback-budget.ts'
+import { Lane } from '../../../server/backend/channels/callback-lane.ts'
 import { Registry } from '../../../web/client/registry/registry.ts'
 import { scaled } from '../../support/model/scale.ts'
 import { finished, pass, sleep, World } from './world.ts'

@@ -1,9 +1,9 @@
 import { ok, strictEqual } from 'node:assert/strict'
-import { describeUser } from '../../../server/acl/describe.ts'
-import { parseAclFile, printAclFile } from '../../../server/acl/file.ts'
+import { describeUser } from '../../../server/access/acl/describe.ts'
+import { parseAclFile, printAclFile } from '../../../server/access/acl/file.ts'
 import { CATALOG } from '../../support/token/tokens.ts'
 import { settingsOf } from '../../support/core/settings.ts'
-import { UserTable } from '../../../server/acl/users.ts'
+import { UserTable } from '../../../server/access/acl/users.ts'
 import type { Dice } from '../../support/model/dice.ts'
 import type { FuzzTarget } from './targets.ts'
 

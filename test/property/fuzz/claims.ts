@@ -1,7 +1,7 @@
 import { ok, strictEqual } from 'node:assert/strict'
 import { readGrants } from '../../../shared/token/claims.ts'
 import { TokenFault } from '../../../shared/token/fault.ts'
-import { isDenied, GrantCompiler } from '../../../server/token/grant/grants.ts'
+import { isDenied, GrantCompiler } from '../../../server/access/token/grant/grants.ts'
 import { may, NAMES, reaches, steps } from '../../support/model/naive-pattern.ts'
 import { CATALOG, NOW, testIssuer } from '../../support/token/tokens.ts'
 import type { Dice } from '../../support/model/dice.ts'

@@ -1,6 +1,6 @@
 import { ok } from 'node:assert/strict'
 import { generateKeyPairSync } from 'node:crypto'
-import { parseJwks } from '../../../server/token/verify/keys.ts'
+import { parseJwks } from '../../../server/access/token/verify/keys.ts'
 import { KEY_PAIR_ALGORITHMS } from '../../../shared/token/algorithms.ts'
 import { makeKey } from '../../support/token/tokens.ts'
 import type { Dice } from '../../support/model/dice.ts'

@@ -1,6 +1,6 @@
 import { deepStrictEqual, ok } from 'node:assert/strict'
-import { ProtocolError } from '../../../server/resp/protocol-error.ts'
-import { RequestParser, type RequestLimits } from '../../../server/resp/request-parser.ts'
+import { ProtocolError } from '../../../server/core/resp/protocol-error.ts'
+import { RequestParser, type RequestLimits } from '../../../server/core/resp/request-parser.ts'
 import { parseRequests, TCP_LIMITS } from '../../support/core/parse-requests.ts'
 import { cutAtRandom } from '../../support/model/random.ts'
 import type { Dice } from '../../support/model/dice.ts'

@@ -1,6 +1,6 @@
 import { deepStrictEqual, ok } from 'node:assert/strict'
 import { isIP } from 'node:net'
-import { parseProxyHeader } from '../../../server/transport/proxy-protocol.ts'
+import { parseProxyHeader } from '../../../server/net/transport/proxy-protocol.ts'
 import { binaryHeader } from '../../support/wire/proxy-header.ts'
 import type { Dice } from '../../support/model/dice.ts'
 import type { FuzzTarget } from './targets.ts'

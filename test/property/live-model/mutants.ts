@@ -1,7 +1,7 @@
 import type { Edit } from '../../support/mutated.ts'
 
 const LOADS = 'web/client/subscription/loads.ts'
-const NOTICES = 'server/client/outage-notice.ts'
+const NOTICES = 'server/access/client/outage-notice.ts'
 
 /** Faults to plant, each with the model's finding. */
 export const MUTANTS: readonly (Edit & { readonly breaks: RegExp })[] = [
@@ -50,7 +50,7 @@ export const MUTANTS: readonly (Edit & { readonly breaks: RegExp })[] = [
   {
     name: 'an instance that restarts in order forgets a loss that it has not reported',
     breaks: /live and wrong/,
-    file: 'server/assembly/lifecycle.ts',
+    file: 'server/host/assembly/lifecycle.ts',
     search: 'core.control.stop(lapses)',
     replace: 'core.control.stop()',
   },

@@ -1,12 +1,12 @@
 // A short form of `npm run bench -- access`.
 import { expect, test } from 'vitest'
-import { withBed } from '../../bench/access/bed.ts'
+import { withBed } from '../../../bench/access/bed.ts'
 import {
   healthyService,
   hungTenant,
   recheckAll,
   slowDatabase,
-} from '../../bench/access/scenarios.ts'
+} from '../../../bench/access/scenarios.ts'
 import { ROOT } from '../../support/process.ts'
 
 test('pages keep their channels while queries outlast the timeout, and get the others afterwards', async () => {

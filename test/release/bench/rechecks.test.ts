@@ -1,7 +1,7 @@
 // A short form of `npm run bench -- rechecks`.
 import { expect, test } from 'vitest'
-import { withFleet } from '../../bench/rechecks/fleet.ts'
-import { recheckCosts, recordCosts, stalledSignOuts } from '../../bench/rechecks/scenarios.ts'
+import { withFleet } from '../../../bench/rechecks/fleet.ts'
+import { recheckCosts, recordCosts, stalledSignOuts } from '../../../bench/rechecks/scenarios.ts'
 import { ROOT } from '../../support/process.ts'
 
 const SIZES = { sessions: 20, records: 300, calls: 5, seconds: 1 }

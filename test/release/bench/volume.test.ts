@@ -1,8 +1,8 @@
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { OPERATION_NAMES } from '../../../shared/operations/table.ts'
-import { measure } from '../../bench/volume/measure.ts'
-import { ROWS } from '../../bench/volume/rows.ts'
+import { measure } from '../../../bench/volume/measure.ts'
+import { ROWS } from '../../../bench/volume/rows.ts'
 
 const root = join(import.meta.dirname, '../../..')
 

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { createBackend } from '../../../server/library/index.ts'
+import { createBackend } from '../../../server/backend/index.ts'
 import { connectBrowser } from '../../support/client/browser-client.ts'
 import { startCompose } from './compose.ts'
 

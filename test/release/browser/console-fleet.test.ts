@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { hashPassword } from '../../../server/acl/password.ts'
+import { hashPassword } from '../../../server/access/acl/password.ts'
 import { showId, parseId } from '../../../shared/base/id.ts'
 import { plain } from '../../support/wire/ask.ts'
 import { connectWebSocket } from '../../support/wire/resp-client.ts'

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { createBackend } from '../../../server/library/index.ts'
+import { createBackend } from '../../../server/backend/index.ts'
 import { makeCertificates } from '../../support/network/certificates.ts'
 import { startPlatform } from '../../support/platform/platform.ts'
 import { ADMIN, VARIABLES } from '../../support/platform/variables.ts'

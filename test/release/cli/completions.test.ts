@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { describe, expect, test } from 'vitest'
-import { scriptFor } from '../../../server/cli/syntax/completions.ts'
-import { SHELLS } from '../../../server/cli/syntax/table.ts'
+import { scriptFor } from '../../../server/host/cli/syntax/completions.ts'
+import { SHELLS } from '../../../server/host/cli/syntax/table.ts'
 import { folderWith } from '../../support/folder.ts'
 
 /** Scripts that load `~/_respcast` and print the candidates for `$LINE`, one on each line. */

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { findDirective } from '../../../server/config/directives.ts'
-import { parseConfig } from '../../../server/config/parse.ts'
-import { configOf } from '../../unit/config/support.ts'
+import { findDirective } from '../../../server/foundation/config/directives.ts'
+import { parseConfig } from '../../../server/foundation/config/parse.ts'
+import { configOf } from '../../unit/foundation/config/support.ts'
 
 test.for(['/etc/redis/redis.conf', '/etc/valkey/valkey.conf'])(
   "Debian's %s loads, and so does every directive that it offers in a comment",

@@ -7,7 +7,7 @@ import {
   serverFolder,
   start,
   testStalledReader,
-} from '../../integration/cli/stalled-log.suite.ts'
+} from '../../integration/host/cli/stalled-log.suite.ts'
 import { eventually } from '../../support/wire/opened.ts'
 
 /** Runs a command on a pseudo-terminal whose other end is copied to standard output. */

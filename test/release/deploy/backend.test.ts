@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createBackend } from '../../../server/library/index.ts'
+import { createBackend } from '../../../server/backend/index.ts'
 import { streamAnswers } from '../../support/deployed/answers.ts'
 import { deploy } from '../../support/deployed/deployment.ts'
 import { opener } from '../../support/wire/opened.ts'

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { ERROR_CODES } from '../../../server/base/errors.ts'
+import { ERROR_CODES } from '../../../server/foundation/base/errors.ts'
 import { CLOSE_CODES } from '../../../shared/protocol/close-codes.ts'
 import { ROOT } from '../../support/process.ts'
 

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { findDirective } from '../../../server/config/directives.ts'
-import { MEASUREMENTS } from '../../../server/stats/measurements/all.ts'
+import { findDirective } from '../../../server/foundation/config/directives.ts'
+import { MEASUREMENTS } from '../../../server/commands/stats/measurements/all.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
 

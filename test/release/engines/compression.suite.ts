@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { deflate } from '../../../server/delivery/deflate.ts'
+import { deflate } from '../../../server/core/delivery/deflate.ts'
 import { jsonText, noise, wireMessages } from '../../support/wire/compression.ts'
 import { callerAt } from '../../support/upstream/gateway-on.ts'
 import { push } from '../../support/wire/resp-client.ts'

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { onTestFinished, vi } from 'vitest'
-import { attach } from '../../../server/embed.ts'
+import { attach } from '../../../server/index.ts'
 import { folderWith } from '../folder.ts'
 import { TEST_AUDIENCE, TEST_ISSUER, TEST_SECRET } from '../server.ts'
 

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { onTestFinished, vi } from 'vitest'
-import { attach } from '../../../server/embed.ts'
+import { attach } from '../../../server/index.ts'
 import { claimsOf } from '../../../shared/token/decode.ts'
 import { connectBrowser } from '../client/browser-client.ts'
 

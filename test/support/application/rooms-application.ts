@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { expect, onTestFinished } from 'vitest'
-import * as thisLibrary from '../../../server/library/index.ts'
+import * as thisLibrary from '../../../server/backend/index.ts'
 import * as thisClient from '../../../web/client/index.ts'
 import { BACKEND_ACL, BACKEND_ENV, listening } from './backend-library.ts'
 import { ENVIRONMENT } from '../client/browser-client.ts'

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
-import { systemClock } from '../../../server/base/clock.ts'
-import { mintToken, type TokenRequest } from '../../../server/token/mint.ts'
+import { systemClock } from '../../../server/foundation/base/clock.ts'
+import { mintToken, type TokenRequest } from '../../../server/access/token/mint.ts'
 import type { RawClient, RawWebSocket } from '../wire/resp-client.ts'
 import type { TestGateway } from '../server.ts'
 import { DEFAULT_USER, type Opener } from '../wire/opened.ts'

@@ -1,5 +1,5 @@
 import { WebSocket } from 'ws'
-import { systemClock } from '../../../server/base/clock.ts'
+import { systemClock } from '../../../server/foundation/base/clock.ts'
 import { connect, type ConnectOptions, type RespcastClient } from '../../../web/client/index.ts'
 import { adaptWebSocket } from '../../../web/client/connection/web-socket.ts'
 import type { Environment } from '../../../web/client/environment.ts'

@@ -3,7 +3,7 @@ import { loadDebug } from '../../../web/client/debug/load-debug.ts'
 import type { Environment } from '../../../web/client/environment.ts'
 import { connect, type RespcastClient } from '../../../web/client/index.ts'
 import type { ConnectOptions, WebSocketConstructor } from '../../../web/client/options.ts'
-import { systemClock } from '../../../server/base/clock.ts'
+import { systemClock } from '../../../server/foundation/base/clock.ts'
 
 /** A client of a server in memory, which hardly waits before it connects again. */
 export function memoryClient(

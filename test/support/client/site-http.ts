@@ -1,10 +1,10 @@
 // The server's routes for the SSE fallback, without Fastify and sockets, which do not run in virtual time.
 
 import { Socket } from 'node:net'
-import { Logins } from '../../../server/http/client-routes/logins.ts'
-import { fail, isFailure } from '../../../server/http/failure.ts'
-import { enabledGroups } from '../../../server/http/route-table.ts'
-import { KeepAlive } from '../../../server/transport/keep-alive.ts'
+import { Logins } from '../../../server/net/http/client-routes/logins.ts'
+import { fail, isFailure } from '../../../server/net/http/failure.ts'
+import { enabledGroups } from '../../../server/net/http/route-table.ts'
+import { KeepAlive } from '../../../server/net/transport/keep-alive.ts'
 import { clock, sleep } from './site.ts'
 
 const listeners = new WeakMap()

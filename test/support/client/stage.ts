@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
-import { CLOSES } from '../../../server/client/close.ts'
+import { CLOSES } from '../../../server/access/client/close.ts'
 import type { MemoryHistoryStore } from '../../../server/history/memory-store.ts'
 import { FakeClock } from '../core/fake-clock.ts'
 import { startServer } from '../server.ts'

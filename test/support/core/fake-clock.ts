@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../../../server/base/clock.ts'
+import type { Clock, Timer } from '../../../server/foundation/base/clock.ts'
 
 interface Pending {
   dueMs: number

@@ -1,5 +1,5 @@
-import type { KeptRegister } from '../../../server/control/journal.ts'
-import type { Register } from '../../../server/control/register.ts'
+import type { KeptRegister } from '../../../server/fleet/control/journal.ts'
+import type { Register } from '../../../server/fleet/control/register.ts'
 
 /** A register as the file of revocations gives it back: those of revocations restore themselves, and have no value. */
 export function keptOf({ key, version, uuid, value }: Register): KeptRegister {

@@ -1,4 +1,4 @@
-import type { Output } from '../../../server/delivery/output.ts'
+import type { Output } from '../../../server/core/delivery/output.ts'
 import { TestCore } from './test-core.ts'
 
 /** The output of a client that nobody else knows. */

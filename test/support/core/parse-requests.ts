@@ -1,5 +1,5 @@
-import { ProtocolError } from '../../../server/resp/protocol-error.ts'
-import { RequestParser, type RequestLimits } from '../../../server/resp/request-parser.ts'
+import { ProtocolError } from '../../../server/core/resp/protocol-error.ts'
+import { RequestParser, type RequestLimits } from '../../../server/core/resp/request-parser.ts'
 
 /** The limits of Redis for a client over TCP. */
 export const TCP_LIMITS: RequestLimits = {

@@ -1,4 +1,4 @@
-import { logTo, type Logger } from '../../../server/base/log.ts'
+import { logTo, type Logger } from '../../../server/foundation/base/log.ts'
 
 /** One line of a log, as it was written. */
 export interface LogLine {

@@ -1,4 +1,4 @@
-import type { Sink, WebSocketClose, Writer } from '../../../server/delivery/sink.ts'
+import type { Sink, WebSocketClose, Writer } from '../../../server/core/delivery/sink.ts'
 
 interface Recorded {
   /** Undefined once the kernel has taken them: what becomes of them is nobody's affair then. */

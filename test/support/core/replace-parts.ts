@@ -1,5 +1,5 @@
-import type { Services } from '../../../server/command/context.ts'
-import type { Core } from '../../../server/core.ts'
+import type { Services } from '../../../server/commands/command/context.ts'
+import type { Core } from '../../../server/host/core.ts'
 
 /** Changes what the routes and the commands of a running server report. */
 export function replaceParts(core: Core, parts: Partial<Services>): void {

@@ -1,5 +1,5 @@
-import { atEndOfTurn, type Clock } from '../../../server/base/clock.ts'
-import { Scheduler } from '../../../server/base/scheduler.ts'
+import { atEndOfTurn, type Clock } from '../../../server/foundation/base/clock.ts'
+import { Scheduler } from '../../../server/foundation/base/scheduler.ts'
 import { FakeClock } from './fake-clock.ts'
 
 /** A scheduler on the real event loop. With the default clock, which stands still, it never has to yield. */

@@ -1,5 +1,5 @@
-import { loadConfig } from '../../../server/config/load.ts'
-import { Config } from '../../../server/config/store.ts'
+import { loadConfig } from '../../../server/foundation/config/load.ts'
+import { Config } from '../../../server/foundation/config/store.ts'
 
 /** Directives as on the command line, without the dashes: `{ 'ws-max-patterns': '2', user: [['a', 'on']] }`. */
 export type Directives = Readonly<Record<string, string | readonly (readonly string[])[]>>

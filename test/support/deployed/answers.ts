@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { answerChannels, answerRoutes } from '../../../server/library/answers/index.ts'
+import { answerChannels, answerRoutes } from '../../../server/backend/answers/index.ts'
 import { readStream } from '../../../web/ai/stream/index.ts'
 
 const TOKEN_MS = 25

@@ -1,6 +1,6 @@
-import { authorize } from '../../../server/acl/authorize.ts'
-import { ArgumentList } from '../../../server/resp/request.ts'
-import type { CompiledGrant } from '../../../server/token/grant/grants.ts'
+import { authorize } from '../../../server/access/acl/authorize.ts'
+import { ArgumentList } from '../../../server/core/resp/request.ts'
+import type { CompiledGrant } from '../../../server/access/token/grant/grants.ts'
 import { CATALOG } from '../token/tokens.ts'
 
 /*

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished } from 'vitest'
-import { SCHEMA_SQL } from '../../../server/outbox/schema.ts'
+import { SCHEMA_SQL } from '../../../server/net/outbox/schema.ts'
 import type { Directives } from '../core/settings.ts'
 import { folderWith } from '../folder.ts'
 import { backendUser } from '../programs/command-env.ts'

@@ -1,4 +1,4 @@
-import { createBackend } from '../../../server/library/index.ts'
+import { createBackend } from '../../../server/backend/index.ts'
 import { RespReader } from '../../../shared/protocol/resp/reader.ts'
 import { isError, isPush } from '../../../shared/protocol/resp/types.ts'
 import { connectTcp, connectWebSocket } from '../../chaos/checker/wire.ts'

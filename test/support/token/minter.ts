@@ -1,4 +1,4 @@
-import { signerOf } from '../../../server/library/signing/signer.ts'
+import { signerOf } from '../../../server/backend/signing/signer.ts'
 import type { SecretKeyOptions, TokenSettings } from '../../../shared/token/mint-types.ts'
 import { createMint, readSecret } from '../../../shared/token/mint.ts'
 

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { onTestFinished } from 'vitest'
-import { init } from '../../../server/cli/starter/init.ts'
+import { init } from '../../../server/host/cli/starter/init.ts'
 import { folderWith } from '../folder.ts'
 import { runHere } from '../process.ts'
 import { connectRaw } from '../wire/resp-client.ts'

@@ -1,7 +1,7 @@
 import { onTestFinished, vi } from 'vitest'
-import { createKeySet } from '../../../server/token/verify/key-set.ts'
-import type { KeySet } from '../../../server/token/verify/key-set-types.ts'
-import { systemClock } from '../../../server/base/clock.ts'
+import { createKeySet } from '../../../server/access/token/verify/key-set.ts'
+import type { KeySet } from '../../../server/access/token/verify/key-set-types.ts'
+import { systemClock } from '../../../server/foundation/base/clock.ts'
 import { testIssuer } from './tokens.ts'
 
 /** Until the end of the test, tokens of a secret are verified in the background as those of a key pair are, so that events can overtake them. */

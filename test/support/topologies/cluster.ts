@@ -1,4 +1,4 @@
-import { keySlot, SLOT_COUNT } from '../../../server/base/key-slot.ts'
+import { keySlot, SLOT_COUNT } from '../../../server/foundation/base/key-slot.ts'
 import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { freePort } from '../network/free-port.ts'
 import { isRedis70 } from '../programs/programs.ts'

@@ -1,4 +1,4 @@
-import type { ControlLine, ControlUser } from '../../../server/upstream/control-line.ts'
+import type { ControlLine, ControlUser } from '../../../server/fleet/upstream/control-line.ts'
 
 /** A user of a control line that notes what it is told, in order. */
 export class ControlRecorder implements ControlUser {

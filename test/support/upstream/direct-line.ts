@@ -1,10 +1,10 @@
 import { connect, type Socket } from 'node:net'
-import type { Reply } from '../../../server/upstream/reply-queue.ts'
-import type { Script } from '../../../server/upstream/script.ts'
+import type { Reply } from '../../../server/fleet/upstream/reply-queue.ts'
+import type { Script } from '../../../server/fleet/upstream/script.ts'
 import { encodeCommand, type CommandArgument } from '../../../shared/protocol/resp/command.ts'
 import { RespReader } from '../../../shared/protocol/resp/reader.ts'
 import { isPush, type RespPush, type RespValue } from '../../../shared/protocol/resp/types.ts'
-import type { ControlLine } from '../../../server/upstream/control-line.ts'
+import type { ControlLine } from '../../../server/fleet/upstream/control-line.ts'
 
 /** One connection to a server, as far as a store uses a line. */
 export class DirectLine implements Pick<ControlLine, 'ask' | 'script' | 'publishCommand'> {

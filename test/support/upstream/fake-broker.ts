@@ -1,16 +1,16 @@
-import { silentLog, type Logger } from '../../../server/base/log.ts'
-import { payloadOf, type Payload } from '../../../server/delivery/segment.ts'
-import type { PublishSpace, Message } from '../../../server/pubsub/registry.ts'
-import type { Space } from '../../../server/pubsub/subscriber.ts'
-import type { ErrorLine } from '../../../server/resp/reply-writer.ts'
+import { silentLog, type Logger } from '../../../server/foundation/base/log.ts'
+import { payloadOf, type Payload } from '../../../server/core/delivery/segment.ts'
+import type { PublishSpace, Message } from '../../../server/core/pubsub/registry.ts'
+import type { Space } from '../../../server/core/pubsub/subscriber.ts'
+import type { ErrorLine } from '../../../server/core/resp/reply-writer.ts'
 import { compileGlob } from '../../../shared/base/glob.ts'
-import { LOCAL_STATUS } from '../../../server/broker/status.ts'
+import { LOCAL_STATUS } from '../../../server/fleet/broker/status.ts'
 import {
   Broker,
   type Gap,
   type PendingNames,
   type PublishAnswer,
-} from '../../../server/broker/broker.ts'
+} from '../../../server/fleet/broker/broker.ts'
 import type { Directives } from '../core/settings.ts'
 import { TestCore } from '../core/test-core.ts'
 

@@ -3,11 +3,11 @@ import type {
   CommitRequest,
   Control,
   ControlFigures,
-} from '../../../server/control/control.ts'
-import type { KnownNode, NodeRecord } from '../../../server/control/membership/node.ts'
-import type { SharedPart } from '../../../server/control/part.ts'
-import { splitKey } from '../../../server/control/register.ts'
-import { silentLog } from '../../../server/base/log.ts'
+} from '../../../server/fleet/control/control.ts'
+import type { KnownNode, NodeRecord } from '../../../server/fleet/control/membership/node.ts'
+import type { SharedPart } from '../../../server/fleet/control/part.ts'
+import { splitKey } from '../../../server/fleet/control/register.ts'
+import { silentLog } from '../../../server/foundation/base/log.ts'
 import type { Directives } from '../core/settings.ts'
 import { TestCore } from '../core/test-core.ts'
 

@@ -1,6 +1,6 @@
-import type { LocalSubscriptions } from '../../../server/control/questions.ts'
-import type { PublishSpace } from '../../../server/pubsub/registry.ts'
-import type { Space } from '../../../server/pubsub/subscriber.ts'
+import type { LocalSubscriptions } from '../../../server/fleet/control/questions.ts'
+import type { PublishSpace } from '../../../server/core/pubsub/registry.ts'
+import type { Space } from '../../../server/core/pubsub/subscriber.ts'
 
 /** What clients are subscribed to, of a gateway or of the upstream itself. */
 export class FakeSubscriptions implements LocalSubscriptions {

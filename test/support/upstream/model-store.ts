@@ -1,4 +1,4 @@
-import type { Reply } from '../../../server/upstream/reply-queue.ts'
+import type { Reply } from '../../../server/fleet/upstream/reply-queue.ts'
 import { compileGlob } from '../../../shared/base/glob.ts'
 import type { CommandArgument } from '../../../shared/protocol/resp/command.ts'
 import {
@@ -11,11 +11,11 @@ import {
   splitMessage,
   unsignedRow,
   type LogRow,
-} from '../../../server/control/codec.ts'
-import { controlNames } from '../../../server/control/names.ts'
-import type { NodeRecord } from '../../../server/control/membership/node.ts'
-import { isNewer, type Register } from '../../../server/control/register.ts'
-import { NO_SIGNATURE } from '../../../server/control/signature.ts'
+} from '../../../server/fleet/control/codec.ts'
+import { controlNames } from '../../../server/fleet/control/names.ts'
+import type { NodeRecord } from '../../../server/fleet/control/membership/node.ts'
+import { isNewer, type Register } from '../../../server/fleet/control/register.ts'
+import { NO_SIGNATURE } from '../../../server/fleet/control/signature.ts'
 import type {
   CommitAnswer,
   CommitOrder,
@@ -25,15 +25,18 @@ import type {
   LogTail,
   SeenNode,
   StoreFailure,
-} from '../../../server/control/store.ts'
-import { decodeTombstone, encodeTombstone } from '../../../server/control/membership/tombstone.ts'
-import type { PublishSpace } from '../../../server/pubsub/registry.ts'
+} from '../../../server/fleet/control/store.ts'
+import {
+  decodeTombstone,
+  encodeTombstone,
+} from '../../../server/fleet/control/membership/tombstone.ts'
+import type { PublishSpace } from '../../../server/core/pubsub/registry.ts'
 import type {
   Asked,
   ControlLine,
   ControlUser,
   UpstreamSubscriptions,
-} from '../../../server/upstream/control-line.ts'
+} from '../../../server/fleet/upstream/control-line.ts'
 import type { FakeClock } from '../core/fake-clock.ts'
 import { FakeSubscriptions } from './fake-subscriptions.ts'
 

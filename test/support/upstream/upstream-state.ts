@@ -1,5 +1,9 @@
-import { LOCAL_STATUS, type BrokerStatus, type LinkFigures } from '../../../server/broker/status.ts'
-import type { LinkState } from '../../../server/upstream/connection.ts'
+import {
+  LOCAL_STATUS,
+  type BrokerStatus,
+  type LinkFigures,
+} from '../../../server/fleet/broker/status.ts'
+import type { LinkState } from '../../../server/fleet/upstream/connection.ts'
 import { localBroker } from '../core/test-core.ts'
 
 /** Figures of an upstream from which nothing has come yet. */

@@ -1,5 +1,5 @@
-import { upstreamRules } from '../../../server/cli/upstream-user.ts'
-import { configOf } from '../../unit/config/support.ts'
+import { upstreamRules } from '../../../server/host/cli/upstream-user.ts'
+import { configOf } from '../../unit/foundation/config/support.ts'
 
 /** The rules that `respcast upstream-user` prints for these flags. */
 export const gatewayRules = (...argv: string[]): string[] => upstreamRules(configOf({ argv }))

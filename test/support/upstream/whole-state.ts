@@ -1,5 +1,5 @@
-import type { Register } from '../../../server/control/register.ts'
-import type { ControlStore, StoreFailure } from '../../../server/control/store.ts'
+import type { Register } from '../../../server/fleet/control/register.ts'
+import type { ControlStore, StoreFailure } from '../../../server/fleet/control/store.ts'
 
 type State = Exclude<Awaited<ReturnType<ControlStore['readState']>>, StoreFailure>
 

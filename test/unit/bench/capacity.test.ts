@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { findCapacity } from '../../bench/latency/capacity.ts'
+import { findCapacity } from '../../../bench/latency/capacity.ts'
 
 function search(p99Of: (rate: number) => number, acceptedRate = Infinity): number {
   const steps = findCapacity(1_000)

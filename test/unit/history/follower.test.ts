@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { CLOSES } from '../../../server/client/close.ts'
+import { CLOSES } from '../../../server/access/client/close.ts'
 import { HistoryBed } from '../../support/core/history-bed.ts'
 import { command } from '../../support/core/test-core.ts'
 import { tokenFor } from '../../support/token/tokens.ts'

@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest'
-import { Scheduler } from '../../../server/base/scheduler.ts'
-import type { DataLink } from '../../../server/upstream/data-link.ts'
-import type { Script } from '../../../server/upstream/script.ts'
+import { Scheduler } from '../../../server/foundation/base/scheduler.ts'
+import type { DataLink } from '../../../server/fleet/upstream/data-link.ts'
+import type { Script } from '../../../server/fleet/upstream/script.ts'
 import { Tail } from '../../../server/history/tail.ts'
 import {
   APPEND,
@@ -15,7 +15,7 @@ import {
   UpstreamHistoryStore,
   type UpstreamStoreParts,
 } from '../../../server/history/upstream/upstream-store.ts'
-import { Entry } from '../../../server/pubsub/entry.ts'
+import { Entry } from '../../../server/core/pubsub/entry.ts'
 import { WatchedRoom } from '../../../server/presence/room.ts'
 import { RENEW } from '../../../server/presence/upstream/scripts.ts'
 import {
@@ -23,10 +23,10 @@ import {
   type UpstreamStoreParts as PresenceParts,
 } from '../../../server/presence/upstream/upstream-store.ts'
 import type { RespValue } from '../../../shared/protocol/resp/types.ts'
-import { payloadOf } from '../../../server/delivery/segment.ts'
+import { payloadOf } from '../../../server/core/delivery/segment.ts'
 import { historyNames } from '../../../server/history/upstream/names.ts'
-import type { DataLinkUser } from '../../../server/upstream/data-link.ts'
-import { MemoryBudget } from '../../../server/upstream/memory-budget.ts'
+import type { DataLinkUser } from '../../../server/fleet/upstream/data-link.ts'
+import { MemoryBudget } from '../../../server/fleet/upstream/memory-budget.ts'
 import { HistoryBed } from '../../support/core/history-bed.ts'
 import { TestCore } from '../../support/core/test-core.ts'
 import { tokenFor } from '../../support/token/tokens.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { PeerLog } from '../../../server/base/log.ts'
+import { PeerLog } from '../../../server/foundation/base/log.ts'
 import { PublishHooks } from '../../../server/hook/hooks.ts'
 import { FakeClock } from '../../support/core/fake-clock.ts'
 import { recordedLog } from '../../support/core/recorded-log.ts'

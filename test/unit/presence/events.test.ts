@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { LOSS_LINES } from '../../../server/base/log.ts'
+import { LOSS_LINES } from '../../../server/foundation/base/log.ts'
 import { recordedLog } from '../../support/core/recorded-log.ts'
 import { tokenFor } from '../../support/token/tokens.ts'
 import { coreWithUpstream } from '../../support/upstream/fake-broker.ts'

@@ -1,4 +1,4 @@
-// Generated from server/config/tables by `npm run references`. Do not edit.
+// Generated from server/foundation/config/tables by `npm run references`. Do not edit.
 
 type Row = readonly [name: string, type: string, initial: string, change: string, meaning: string]
 type Group = readonly [reason: string, rows: readonly [name: string, initial: string, change: string][]]

@@ -1,4 +1,4 @@
-import { keySlot } from '../../../../server/base/key-slot.ts'
+import { keySlot } from '../../../../server/foundation/base/key-slot.ts'
 import type {
   History,
   Message,

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { MemoryLimit } from '../../../../server/history/upstream/memory-limit.ts'
 import { Policy } from '../../../../server/history/upstream/policy.ts'
-import { MemoryBudget } from '../../../../server/upstream/memory-budget.ts'
+import { MemoryBudget } from '../../../../server/fleet/upstream/memory-budget.ts'
 import { TestCore } from '../../../support/core/test-core.ts'
 
 const PERCENT = 1_000_000

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest'
-import { Scheduler } from '../../../../server/base/scheduler.ts'
+import { Scheduler } from '../../../../server/foundation/base/scheduler.ts'
 import { Holder } from '../../../../server/presence/upstream/holder.ts'
 import { FakeClock } from '../../../support/core/fake-clock.ts'
 

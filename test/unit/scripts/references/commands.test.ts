@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { ALL_COMMANDS } from '../../../../server/command/commands.ts'
+import { ALL_COMMANDS } from '../../../../server/commands/command/commands.ts'
 import { commandsManual } from '../../../../scripts/references/commands.ts'
 
 const page = commandsManual()

@@ -3,7 +3,7 @@ import {
   directivesManual,
   ignoredDirectivesManual,
 } from '../../../../scripts/references/directives.ts'
-import { DIRECTIVES, takesEffect } from '../../../../server/config/directives.ts'
+import { DIRECTIVES, takesEffect } from '../../../../server/foundation/config/directives.ts'
 
 test('docs/reference/directives.md has exactly one row for each directive that has an effect', () => {
   const rows = [...directivesManual().matchAll(/^\| `([^`]+)`/gm)].map(([, name = '']) => name)

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { parseId, showId } from '../../../../shared/base/id.ts'
 import { coreWithControl } from '../../../support/upstream/fake-control.ts'
 import { tokenFor } from '../../../support/token/tokens.ts'
-import { revocable } from '../../token/revoke/support.ts'
+import { revocable } from '../../access/token/revoke/support.ts'
 
 describe.each([
   ['1:27', showId],

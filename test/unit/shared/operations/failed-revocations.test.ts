@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { runOperation } from '../../../../server/api/run.ts'
-import { createBackend } from '../../../../server/library/index.ts'
+import { runOperation } from '../../../../server/net/api/run.ts'
+import { createBackend } from '../../../../server/backend/index.ts'
 import { OPERATION_NAMES, operationOf } from '../../../../shared/operations/table.ts'
 
 const REVOKING = OPERATION_NAMES.filter((name) =>

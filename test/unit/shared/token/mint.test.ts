@@ -1,6 +1,6 @@
 import { generateKeyPairSync, type KeyObject } from 'node:crypto'
 import { describe, expect, test } from 'vitest'
-import { signerOf } from '../../../../server/library/signing/signer.ts'
+import { signerOf } from '../../../../server/backend/signing/signer.ts'
 import type { MintRequest } from '../../../../shared/token/mint-types.ts'
 import { createMint, isMintFault } from '../../../../shared/token/mint.ts'
 import { tokenMinter } from '../../../support/token/minter.ts'

@@ -1,4 +1,4 @@
-// Generated from server/stats/measurements by `npm run references`.
+// Generated from server/commands/stats/measurements by `npm run references`.
 
 export type MeasuredField =
   | 'pubsub_clients'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { DIRECTIVES as TABLE } from '../../../../../server/config/directives.ts'
+import { DIRECTIVES as TABLE } from '../../../../../server/foundation/config/directives.ts'
 import { DIRECTIVES, isEditable, isIgnored } from '../../../../../web/console/model/directives.ts'
 
 const VISIBLE = TABLE.filter(({ hidden }) => !hidden)

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { infoText } from '../../../../../../server/command/server/info.ts'
-import { silentLog } from '../../../../../../server/base/log.ts'
+import { infoText } from '../../../../../../server/commands/command/server/info.ts'
+import { silentLog } from '../../../../../../server/foundation/base/log.ts'
 import { infoFields, parseInfo } from '../../../../../../web/console/model/monitor/info.ts'
 import { readUpstream } from '../../../../../../web/console/model/monitor/upstream.ts'
 import { TestCore } from '../../../../../support/core/test-core.ts'

@@ -1,7 +1,0 @@
-import { systemClock } from '../base/clock.ts'
-import { printBeforeExit } from '../base/log.ts'
-
-/** Prints the error that ends the process. A stalled reader of standard error cannot keep the process from exiting. */
-export function printFatal(message: string): void {
-  printBeforeExit(`respcast: ${message}\n`, systemClock)
-}

@@ -1,0 +1,77 @@
+import { readFile } from 'node:fs/promises'
+import { describeUser } from '../../../access/acl/describe.ts'
+import type { LocalConfig } from '../../../access/acl/local-config.ts'
+import type { User } from '../../../access/acl/user.ts'
+import type { UserTable } from '../../../access/acl/users.ts'
+import type { Config } from '../../../foundation/config/store.ts'
+import { replaceFileLater, SharedWrites } from '../../../foundation/storage/files.ts'
+import type { Logger } from '../../../foundation/base/log.ts'
+import type { Scheduler } from '../../../foundation/base/scheduler.ts'
+import { decodeTextFile, toUtf8 } from '../../../foundation/base/text-encoding.ts'
+
+/** The configuration file, which CONFIG REWRITE brings up to date off the event loop, one write at a time. */
+export class ConfigFile {
+  readonly #config: Config
+  readonly #users: UserTable
+  readonly #log: Logger
+  readonly #scheduler: Scheduler
+  readonly #localConfig: LocalConfig
+  readonly #writes = new SharedWrites(() => this.#write())
+
+  constructor(
+    config: Config,
+    users: UserTable,
+    log: Logger,
+    scheduler: Scheduler,
+    localConfig: LocalConfig,
+  ) {
+    this.#localConfig = localConfig
+    this.#config = config
+    this.#users = users
+    this.#log = log
+    this.#scheduler = scheduler
+  }
+
+  /** CONFIG REWRITE. Never rejects. @returns The error without its code, if any. */
+  rewrite(): Promise<string | undefined> {
+    if (this.#config.file === undefined)
+      return Promise.resolve('The server is running without a config file')
+    return this.#writes.request()
+  }
+
+  /** Settles when no write is under way or waits. */
+  settled(): Promise<void> {
+    return this.#writes.settled()
+  }
+
+  async #write(): Promise<string | undefined> {
+    const config = this.#config
+    const path = config.file ?? ''
+    try {
+      const saved = await readFile(path)
+      // Settings and users are replaced and never changed, so that all slices see one state.
+      const users = config.text('aclfile') === '' ? this.#users.list() : []
+      const steps = config.rewriting(decodeTextFile(saved, path), rulesOf(users))
+      const slice = this.#scheduler.timeSlice()
+      let step = steps.next()
+      while (step.done !== true) {
+        if (slice.isOver) await slice.next()
+        step = steps.next()
+      }
+      const lineEnd = toUtf8(saved, path).includes('\r\n') ? '\r\n' : '\n'
+      const content = Buffer.from(step.value.replaceAll('\n', lineEnd), 'latin1')
+      const write = (): Promise<void> => replaceFileLater(path, content, undefined, 'kept')
+      await (users.length === 0 ? write() : this.#localConfig.saving(users, write))
+      config.rewritten()
+      return undefined
+    } catch (error) {
+      this.#log.error({ err: error }, 'CONFIG REWRITE failed')
+      return `Rewriting config file: ${(error as NodeJS.ErrnoException).code ?? 'failed'}`
+    }
+  }
+}
+
+/** Describes users lazily, so that the work is time-sliced with the rewrite. */
+function* rulesOf(users: readonly User[]): Iterable<string> {
+  for (const user of users) yield describeUser(user).replace(/^user /, '')
+}
