@@ -7,7 +7,7 @@ const DEEPEST = 3
 
 const { dependencies } = JSON.parse(readFileSync(new URL('package.json', import.meta.url), 'utf8'))
 
-const WHO = 'see the layers in docs/internals/architecture.md'
+const WHO = 'see the map in docs/internals/architecture.md'
 
 /**
  * The folders and files of the server, lowest first. Each may import only those before it, types included, so there can be no
@@ -119,7 +119,7 @@ export const LAYERS = {
     'node:util',
     'ws',
   ],
-  'index.ts': ['fastify', 'fastify-plugin'],
+  'index.ts': [],
   'edge.ts': [],
   'main.ts': [],
 }
