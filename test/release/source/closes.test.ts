@@ -12,5 +12,5 @@ test('The table of closes is the only place that makes a close', () => {
     const source = readFileSync(join(SERVER, path), 'utf8')
     if (/name: '[a-z-]+',\s*output: '|closeReason\(/.test(source)) makers.push(path)
   }
-  expect(makers).toEqual([join('client', 'close.ts')])
+  expect(makers).toEqual([join('access', 'client', 'close.ts')])
 })

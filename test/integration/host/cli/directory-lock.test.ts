@@ -77,7 +77,10 @@ test('Of several processes that start at once exactly one gets the dir, also aft
   const folder = folderWith({ 'contender.mjs': CONTENDER })
   // The bundle does not export the lock, and whole servers would not reach it at the same moment.
   const source = (name: string): string => pathToFileURL(join(ROOT, 'server', name)).href
-  const env = { LOCK: source('storage/directory-lock.ts'), CLOCK: source('base/clock.ts') }
+  const env = {
+    LOCK: source('foundation/storage/directory-lock.ts'),
+    CLOCK: source('foundation/base/clock.ts'),
+  }
   const children: ChildProcess[] = [1, 2, 3, 4].map(() =>
     fork(join(folder, 'contender.mjs'), { env, cwd: ROOT, execArgv: [] }),
   )

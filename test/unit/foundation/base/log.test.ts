@@ -213,17 +213,17 @@ describe('Two hundred connections of a stranger', () => {
 
 test('parts that serve peers write no line that is not sampled, but for their own failures', () => {
   const folders = [
-    'auth',
-    'broker',
-    'client',
-    'command',
-    'delivery',
-    'embedding',
-    'http',
-    'pubsub',
-    'resp',
-    'transport',
-    'upstream',
+    'access/auth',
+    'fleet/broker',
+    'access/client',
+    'commands/command',
+    'core/delivery',
+    'host/embedding',
+    'net/http',
+    'core/pubsub',
+    'core/resp',
+    'net/transport',
+    'fleet/upstream',
   ]
   const root = join(import.meta.dirname, '../../../../server')
   const found = folders.flatMap((folder) =>
@@ -237,43 +237,43 @@ test('parts that serve peers write no line that is not sampled, but for their ow
   expect(found.sort()).toEqual(
     [
       // Once for each directive.
-      'client/public-limits.ts',
+      'access/client/public-limits.ts',
       // Only administrators cause these lines.
-      'command/guards/audit.ts',
+      'commands/command/guards/audit.ts',
       // A drain begins and ends once.
-      'client/drain.ts',
+      'access/client/drain.ts',
       // Once a minute at most, with the number of deliveries.
-      'pubsub/options.ts',
+      'core/pubsub/options.ts',
       // Once, at start.
-      'embedding/host/routes.ts',
-      'embedding/start/state.ts',
-      'embedding/migrate/working-folder.ts',
-      'embedding/migrate/new-folder.ts',
-      'embedding/start/admin-listener.ts',
-      'embedding/start/starter.ts',
-      'embedding/generated-secret.ts',
+      'host/embedding/host/routes.ts',
+      'host/embedding/start/state.ts',
+      'host/embedding/migrate/working-folder.ts',
+      'host/embedding/migrate/new-folder.ts',
+      'host/embedding/start/admin-listener.ts',
+      'host/embedding/start/starter.ts',
+      'host/embedding/generated-secret.ts',
       // Once, for a proxy that is not trusted, and for a slow close.
-      'http/proxy/trust.ts',
-      'embedding/start/stop.ts',
+      'net/http/proxy/trust.ts',
+      'host/embedding/start/stop.ts',
       // Once for each hook that the application adds.
-      'embedding/create-handle.ts',
+      'host/embedding/create-handle.ts',
       // Of the servers upstream, which are not strangers: each problem once, and each connection that is lost.
-      'upstream/data-link.ts',
-      'upstream/hazard-watch.ts',
-      'upstream/memory-budget.ts',
-      'upstream/connection.ts',
-      'upstream/topology/sentinel-link.ts',
+      'fleet/upstream/data-link.ts',
+      'fleet/upstream/hazard-watch.ts',
+      'fleet/upstream/memory-budget.ts',
+      'fleet/upstream/connection.ts',
+      'fleet/upstream/topology/sentinel-link.ts',
       // Each problem with the password file once.
-      'upstream/password-watch.ts',
-      'upstream/settings.ts',
+      'fleet/upstream/password-watch.ts',
+      'fleet/upstream/settings.ts',
       // Once.
-      'broker/redis/native-subscriptions.ts',
-      'broker/redis/liveness.ts',
-      'broker/redis/node-rejections.ts',
-      'broker/redis/publishing.ts',
-      'upstream/topology/sentinel.ts',
+      'fleet/broker/redis/native-subscriptions.ts',
+      'fleet/broker/redis/liveness.ts',
+      'fleet/broker/redis/node-rejections.ts',
+      'fleet/broker/redis/publishing.ts',
+      'fleet/upstream/topology/sentinel.ts',
       // Every 15 seconds at most, after a failover.
-      'upstream/topology/former-master.ts',
+      'fleet/upstream/topology/former-master.ts',
     ].sort(),
   )
 })
