@@ -14,7 +14,7 @@ const DEFAULT_LIMITS = { total: 32, templateShare: 7 / 8 }
 const WAIT_PER_SLOT_MS = 10
 
 /** The request for which callbacks run. */
-export interface Claimant extends Omit<Owner, 'tenant'> {
+export interface Claimant extends Omit<Owner, 'tenant' | 'name'> {
   /** Monotonic. Older requests go first, so that some finish when not all can. */
   readonly sinceMs: number
   /** Its channels stay live meanwhile, so pages that wait for theirs go first. */
@@ -51,7 +51,12 @@ export class CallbackBudget {
    *
    * @returns Undefined if the request is shed, or has gone.
    */
-  async take(template: string, tenant: string, claimant: Claimant): Promise<Release | undefined> {
+  async take(
+    template: string,
+    tenant: string,
+    claimant: Claimant,
+    name?: string,
+  ): Promise<Release | undefined> {
     if (claimant.signal.aborted) return undefined
     const queue = this.#queues.get(template) ?? { lane: new Lane(), waiting: [], growth: 0 }
     this.#queues.set(template, queue)
@@ -66,7 +71,7 @@ export class CallbackBudget {
       }
       wait?.abort(null)
     }
-    const waiter: Waiter = { ...claimant, tenant, admit }
+    const waiter: Waiter = { ...claimant, tenant, name, admit }
     waiting.splice(waiting.findLastIndex(({ sinceMs }) => sinceMs <= waiter.sinceMs) + 1, 0, waiter)
     this.#admit()
     // Waiting for a template that hangs would only hold up the page's other channels.

@@ -13,6 +13,8 @@ const MAX_REMEMBERED = 1024
 export interface Owner {
   /** Callbacks with the same one are likely to hang together. */
   readonly tenant: string
+  /** The channel. Undefined for `user` and `grants`. */
+  readonly name?: string | undefined
   /** Undefined before the session lookup. */
   readonly user: string | undefined
   /** `user` stands for all guests. */
@@ -63,9 +65,11 @@ export class Lane {
     return (owner) => {
       const [ofTenant, ofUser] = this.#heldBy(owner)
       if (ofUser >= 0.4 * free) return false
-      if (this.#answering.has(owner.tenant)) return ofTenant < free
+      // The only tenant may be the whole application, so it leaves just enough for another to begin.
+      if (this.#answering.has(owner.tenant))
+        return ofTenant < (this.#ofTenant.size > 1 ? 1 : 7) * free
       if (ofTenant === 0 || ofTenant + ofUser < unreserved) return true
-      return ofUser === 0 && unreserved > 0 && this.#hasOneUser(owner.tenant)
+      return ofUser === 0 && unreserved > 0 && this.#hasOtherCause(owner)
     }
   }
 
@@ -83,11 +87,11 @@ export class Lane {
     return (owner) => this.#heldBy(owner).every((held) => held === 0)
   }
 
-  start({ tenant, user, isGuest = false }: Owner, kind: 'regular' | 'probe'): Slot {
+  start({ tenant, name, user }: Owner, kind: 'regular' | 'probe'): Slot {
     const [oldest] = this.#slots
     if (this.#slots.length >= MAX_REMEMBERED && oldest && isStuck(oldest)) this.#forget([oldest])
     const startMs = monotonicMs()
-    const slot: Slot = { tenant, user, isGuest, kind, startMs, movedMs: startMs }
+    const slot: Slot = { tenant, name, user, kind, startMs, movedMs: startMs }
     this.#slots.push(slot)
     this.#tally(slot, 1)
     return slot
@@ -120,11 +124,12 @@ export class Lane {
     return [this.#ofTenant.get(tenant) ?? 0, isGuest ? 0 : (this.#ofUser.get(user) ?? 0)]
   }
 
-  /** One user's callbacks do not show that their tenant hangs. */
-  #hasOneUser(tenant: string): boolean {
-    const first = this.#slots.find((slot) => slot.tenant === tenant)
-    if (!first?.user || first.isGuest) return false
-    return this.#slots.every((slot) => slot.tenant !== tenant || slot.user === first.user)
+  /** Reports whether a tenant's callbacks are all for one other user or channel, and so do not show that the tenant hangs. */
+  #hasOtherCause(owner: Owner): boolean {
+    const slots = this.#slots.filter(({ tenant }) => tenant === owner.tenant)
+    return (['user', 'name'] as const).some((key) =>
+      slots.every((slot) => slot[key] === slots[0]?.[key] && slot[key] !== owner[key]),
+    )
   }
 
   #forget(slots: readonly Slot[]): void {

@@ -91,6 +91,31 @@ describe('beside callbacks that never end', () => {
     expectLive([page], 2)
   })
 
+  test.each([undefined, 16])(
+    'of one channel, its tenant opens another (%s)',
+    async (concurrency) => {
+      const site = new BusySite({ concurrency })
+      await troubled(site, { tenants: 0 })
+      for (const at of numbers(40)) site.open(`v${at}`, ['org:1:doc:bad'], 'ill')
+      await pass(2)
+      const page = site.open('ann', ['org:1:doc:good'], 'well')
+      await pass(2)
+      expectLive([page], 2)
+    },
+  )
+
+  test('of a tenant that had been busy, another opens its page', async () => {
+    const site = new BusySite()
+    site.lookup = ({ step }) => step === 'subscribe' && sleep(200)
+    for (const at of numbers(200)) site.open(`v${at}`, NAMES['many names']('ill', at), 'ill')
+    await pass(1)
+    await troubled(site, { tenants: 0 })
+    await pass(1)
+    const page = site.open('ann', NAMES['many names']('well', 0), 'well')
+    await pass(2)
+    expectLive([page], 2)
+  })
+
   test('a template that hangs for all leaves slots to the others', async () => {
     const site = new BusySite()
     await troubled(site, { names: 'names without a tenant', pages: 100 })
@@ -139,7 +164,7 @@ describe('a service that takes 200 ms gets the first burst of a process', () => 
     ['many tenants', 8, 'names without a tenant'],
     ['three templates', 8, 'three templates'],
     ['guests', 8, 'names without a tenant', () => null],
-    ['one tenant', 15, 'many names'],
+    ['one tenant', 9, 'many names'],
   ])('of %s within %i s, in at most 32 slots', async (_who, seconds, names, userOf?) => {
     const site = new BusySite()
     serve(site, () => sleep(200))
