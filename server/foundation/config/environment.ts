@@ -85,7 +85,13 @@ function itemsOf(text: string, name: string, where: string): string[] {
   if (typeof items === 'string') throw new ConfigError(where, '', name, items, LIST_FORM)
   // As in Redis, the only word of a list is split at spaces.
   if (items.length === 1 && items[0]?.includes(' '))
-    throw new ConfigError(where, '', name, 'the only item cannot contain a space', LIST_FORM)
+    throw new ConfigError(
+      where,
+      '',
+      name,
+      'the only item cannot contain a space',
+      'Repeat it: ["a b","a b"].',
+    )
   return items.length === 0 ? [''] : items.map(toByteString)
 }
 

@@ -15,7 +15,10 @@ export const UNEXPANDED = /\$[{(]|\{\{|%[A-Z_]{3,}%|(?:^|\/\/)\$(?!SYS)[A-Z]|^<\
 export const SWITCH = /^(yes|no|on|off|true|false)$/i
 
 /** Quotes, separators and assignments. */
-const FOREIGN = /["'`“”‘’,;\s]|^RESPCAST_|^[A-Z_]+=|\*\\[nr]/
+const FOREIGN = /["'`“”‘’,;\s]|^RESPCAST_|^[A-Z_]+(?:=|:$)|^[#-]$|\*\\[nr]/
+
+/** Brackets around a whole item are a list, unless they hold an IPv6 address. */
+const BRACKETED = /^\[(?![\da-f]*:[\da-f:.]+(?:%\w+)?\])[^\]]*\]$/i
 
 /** White space without a comma, as in a sentence. */
 const WORDS = /[^\s,]\s+[^\s,]/
@@ -29,13 +32,7 @@ export function hasForeignSyntax(item: string): boolean {
   const isOpen = ['()', '[]', '{}'].some(
     ([open = '', close = '']) => bare.includes(open) !== bare.includes(close),
   )
-  // Brackets around a whole item are a list, unless they hold an IPv6 address.
-  return (
-    isOpen ||
-    FOREIGN.test(bare) ||
-    UNEXPANDED.test(bare) ||
-    /^\[(?![\da-f:.]+(%\w+)?\])[^\]]*\]$/i.test(bare)
-  )
+  return isOpen || [FOREIGN, UNEXPANDED, BRACKETED].some((pattern) => pattern.test(bare))
 }
 
 /** @returns The items, or the reason why there are none. It never repeats the text, because a paste may include a secret. */
@@ -66,10 +63,9 @@ export function readPatterns(text: string): string[] | string {
 
 /** Reports whether the words of a list in a file or a flag are a JSON array, or end in a comment, which would add items. */
 export function isForeignList(words: readonly string[]): boolean {
-  const opens = /^(?:\/\/\w*|--|;|\(\w+|\[[^\]]*|.*",)$/
+  const text = words.map((word) => word.replaceAll(' ', '_')).join(' ')
   return (
-    /^(?:\[["']|\[\]$|RESPCAST_\w+[=:])/.test(words[0] ?? '') ||
-    words.slice(0, -1).some((word) => opens.test(word))
+    BRACKETED.test(text) || /^RESPCAST_\w+[=:]|(?:^| )(?:\/\/\w*|--|;) | \(\w+ [^()]*\)/.test(text)
   )
 }
 

@@ -55,7 +55,15 @@ describe.each([
     ...['A #was B', 'A, #not B', '#B\nA', 'A -- not B', 'A /* B */', 'A (not B yet)'],
     ...["['A', 'B']", '["A", "B",]', '["A", "B"', '["A", 1]', '[A, B]', '[A]', '[*]', '{A,B}'],
     ...['“A”, “B”', '`A,B`', '- A\n- B', 'A; B', 'A,\u00a0B', '"A'],
-    ...['NAME=A,B', 'export NAME="A,B"', 'NAME: A', 'A\nRESPCAST_PASSWORD=canary'],
+    ...[
+      'NAME=A,B',
+      'export NAME="A,B"',
+      'NAME: A',
+      'CHANNELS: A',
+      'A,\n#',
+      '- ,A',
+      'A\nRESPCAST_PASSWORD=canary',
+    ],
     ...['${NAME}', 'A,$MORE_ITEMS', '${{ vars.X }}', '%NAME%', '$(cat x)', '<your list>'],
     ...['A or *', '* A\n* B', '["A +@all"]'],
   ])('rejects %j with the form to write', (form) => {
@@ -67,9 +75,6 @@ test.each([
   '#general,news',
   'news, #general, room:*',
   'lang:c#,room:*#',
-  'a,#,b',
-  'a,#',
-  '[ab]',
   '[ab]:*,room:[0-9]',
   '{shop}:*,{cart}',
   '$SYS,$SYS/*',
@@ -94,13 +99,18 @@ describe.each(['ws-allowed-origins', 'http-api-users', 'trusted-proxies', 'jwt-d
   (name) => {
     const variable = `RESPCAST_CONF_${name.toUpperCase().replaceAll('-', '_')}`
 
-    test.each(['[a, b]', `${variable}=a`, 'a // not admin', 'a //not admin', 'a (not admin yet)'])(
-      'rejects %j with the form to write',
-      (text) => {
-        expect(() => configOf({ env: { [variable]: text } })).toThrow('Write a,b or a JSON array')
-        expect(() => configOf({ argv: [`--${name}`, text] })).toThrow('separated by spaces')
-      },
-    )
+    test.each([
+      '[a, b]',
+      '[a,b]',
+      '[a]',
+      `${variable}=a`,
+      'a // not admin',
+      'a //not admin',
+      'a (not admin yet)',
+    ])('rejects %j with the form to write', (text) => {
+      expect(() => configOf({ env: { [variable]: text } })).toThrow('Write a,b or a JSON array')
+      expect(() => configOf({ argv: [`--${name}`, text] })).toThrow('separated by spaces')
+    })
 
     test('takes no JSON array as a flag', () => {
       expect(() => configOf({ argv: [`--${name}`, '["a","b"]'] })).toThrow('separated by spaces')
@@ -109,6 +119,10 @@ describe.each(['ws-allowed-origins', 'http-api-users', 'trusted-proxies', 'jwt-d
 )
 
 test('a quoted item is no comment', () => {
+  expect(configOf({ argv: ['--jwt-audience', '(old', 'b'] }).list('jwt-audience')).toEqual([
+    '(old',
+    'b',
+  ])
   const env = { RESPCAST_CONF_JWT_AUDIENCE: '"Shop (EU prod)" b' }
   expect(configOf({ env }).list('jwt-audience')).toEqual(['Shop (EU prod)', 'b'])
 })
