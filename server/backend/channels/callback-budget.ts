@@ -49,13 +49,14 @@ export class CallbackBudget {
   /**
    * Waits for a slot. The caller runs the callback, so that it has the `AsyncLocalStorage` of its own request.
    *
+   * @param isEmptyHanded Reports whether the request would get 503 without this slot.
    * @returns Undefined if the request is shed, or has gone.
    */
   async take(
     template: string,
-    tenant: string,
+    subject: Pick<Owner, 'tenant' | 'name'>,
     claimant: Claimant,
-    name?: string,
+    isEmptyHanded = (): boolean => true,
   ): Promise<Release | undefined> {
     if (claimant.signal.aborted) return undefined
     const queue = this.#queues.get(template) ?? { lane: new Lane(), waiting: [], growth: 0 }
@@ -71,12 +72,17 @@ export class CallbackBudget {
       }
       wait?.abort(null)
     }
-    const waiter: Waiter = { ...claimant, tenant, name, admit }
+    const waiter: Waiter = { ...claimant, ...subject, admit }
     waiting.splice(waiting.findLastIndex(({ sinceMs }) => sinceMs <= waiter.sinceMs) + 1, 0, waiter)
     this.#admit()
     // Waiting for a template that hangs would only hold up the page's other channels.
-    if (!release && monotonicMs() - (lane.newest?.startMs ?? Infinity) < CALLBACK_MS)
-      await waitFor((wait = new AbortController()), claimant)
+    const mayWait = (): boolean =>
+      !release &&
+      !claimant.signal.aborted &&
+      monotonicMs() - (lane.newest?.startMs ?? Infinity) < CALLBACK_MS
+    if (mayWait()) await waitFor((wait = new AbortController()), claimant)
+    // In a queue that moves, staying is faster than asking again.
+    if (mayWait() && isEmptyHanded()) await waitFor((wait = new AbortController()), claimant)
     if (!release) waiting.splice(waiting.indexOf(waiter), 1)
     return release
   }

@@ -60,7 +60,14 @@ export async function decide(
     }
     for (const [name, match] of names) {
       const isInTime = monotonicMs() - claimant.sinceMs < REQUEST_MS
-      const release = isInTime && (await budget.take(text, tenantOf(name, match), claimant, name))
+      const release =
+        isInTime &&
+        (await budget.take(
+          text,
+          { tenant: tenantOf(name, match), name },
+          claimant,
+          () => running.length === 0,
+        ))
       if (!release) return void (decision.isShed = true)
       running.push(
         check(match, question, release).then((rights) => decision.rights.set(name, rights), failed),

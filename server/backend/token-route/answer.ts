@@ -101,7 +101,7 @@ async function answerByCallbacks(
   }
   signal.addEventListener('abort', () => unknown.waits.forEach((wait) => wait.abort()))
   // No template has a space, so these lookups are templates of their own.
-  const userSlot = await budget.take('option user', tenant, unknown)
+  const userSlot = await budget.take('option user', { tenant }, unknown)
   if (!userSlot) return BUSY
   const id = await runIn(userSlot, () => options.user(request))
   const hasGuests = templates.some(({ guests }) => guests)
@@ -121,7 +121,7 @@ async function answerByCallbacks(
 
   let own: Grants = {}
   if (options.grants && !guest) {
-    const slot = await budget.take('option grants', tenant, claimant)
+    const slot = await budget.take('option grants', { tenant }, claimant)
     if (!slot) return BUSY
     own = checkedGrants(await runIn(slot, () => options.grants?.(user, request)))
   }

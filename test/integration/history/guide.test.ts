@@ -2,7 +2,7 @@ import { compileFunction, runInNewContext } from 'node:vm'
 import { transformWithOxc } from 'vite'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { defineChannels } from '../../../server/backend/channels/define.ts'
-import { familiesOf } from '../../../server/library/channels/family.ts'
+import { templatesOf } from '../../../server/backend/channels/template.ts'
 import { historyRules } from '../../../server/backend/channels/rules.ts'
 import { connectBrowser } from '../../support/client/browser-client.ts'
 import { blockUnder } from '../../support/manual/doc-block.ts'
@@ -56,7 +56,7 @@ test('the directives of docs/guides/history.md are the rules of its declaration'
   const { code } = await transformWithOxc(blockUnder(PAGE, 'Turn history on', 'ts'), 'channels.ts')
   const script = code.replace(/^import .*/, '').replace('export const channels =', 'return')
   const declare = compileFunction(script, ['defineChannels']) as (define: unknown) => unknown
-  expect([...historyRules(familiesOf(declare(defineChannels))).values()]).toEqual(RULES)
+  expect([...historyRules(templatesOf(declare(defineChannels))).values()]).toEqual(RULES)
 })
 
 describe('the transcript of docs/reference/client.md', () => {

@@ -172,6 +172,7 @@ describe('a service that takes 200 ms gets the first burst of a process', () => 
     await pass(seconds)
     expectLive(pages, seconds)
     expect(site.mostRunning).toBeLessThanOrEqual(32)
+    expect(pages.filter(({ shed }) => shed > 0)).toEqual([])
   })
 
   test('in half of the slots that the route sets', async () => {

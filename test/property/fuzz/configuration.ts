@@ -112,6 +112,8 @@ export const configuration: FuzzTarget = {
       try {
         config = load(text)
       } catch (error) {
+        // A file that is no text has no line to name.
+        if (text.includes('\0')) return ok(/NUL bytes.*Save it as UTF-8/.test(String(error)))
         ok(error instanceof ConfigError, String(error))
         assertOneLine(error, text, path)
         return

@@ -362,7 +362,7 @@ test.each([
     expect(lines.at(-1)).toMatchObject({
       hook: '*',
       cause,
-      at: expect.stringContaining('embed.test.ts') as unknown,
+      at: expect.stringContaining('fastify-plugin.test.ts') as unknown,
     })
   },
 )
@@ -411,7 +411,7 @@ test('a mistaken pattern of publish-hook or onPublish is reported', async () => 
   for (const pattern of ['room:', 'room:*']) app.respcast.onPublish(pattern, () => undefined)
   expect(() => app.respcast.onPublish('room:7', () => undefined)).toThrow('never applies')
   expect(lines.map(({ msg }) => msg)).toEqual([
-    expect.stringMatching(/^'publish-hook chat: .* looks like a prefix/),
-    expect.stringContaining("onPublish('room:') looks like a prefix"),
+    expect.stringMatching(/^'publish-hook chat: .* does not look like a glob/),
+    expect.stringContaining("onPublish('room:') does not look like a glob"),
   ])
 })
