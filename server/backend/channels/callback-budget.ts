@@ -4,7 +4,7 @@ import { monotonicMs, sleep } from '../../../shared/base/clock.ts'
 import { isRequestScoped } from '../requests/runtime.ts'
 import { Lane, type Owner, type Slot } from './callback-lane.ts'
 
-/** The time limit of a channel's callback, and of the wait for a slot. */
+/** The time limit of a channel's callback, and of one wait for a slot. */
 export const CALLBACK_MS = 5_000
 
 /** The limits without a number as `concurrency`. With a pool of ten, the application's own query then waits for a few of ours. */

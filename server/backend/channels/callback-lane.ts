@@ -9,6 +9,12 @@ const STUCK_MS = 10_000
 /** A lane forgets its oldest stuck callback beyond this many, so that callbacks that never end take bounded memory. */
 const MAX_REMEMBERED = 1024
 
+/** What each may hold, as a multiple of its template's free slots. The only tenant may be the whole application. */
+const SHARES = { user: 0.4, tenant: 1, onlyTenant: 7 }
+
+/** A tenant that has not answered may hang, so it takes only its first slot from this part of a template's. */
+const RESERVE = 2 / 3
+
 /** Who a callback runs for. */
 export interface Owner {
   /** Callbacks with the same one are likely to hang together. */
@@ -60,14 +66,12 @@ export class Lane {
   shares(size: number): ((owner: Owner) => boolean) | undefined {
     const free = size - this.count('regular')
     if (free <= 0) return undefined
-    // A tenant that has not answered may hang, so it takes only its first slot from the last two thirds.
-    const unreserved = free - (2 * size) / 3
+    const unreserved = free - RESERVE * size
+    const tenantShare = this.#ofTenant.size > 1 ? SHARES.tenant : SHARES.onlyTenant
     return (owner) => {
       const [ofTenant, ofUser] = this.#heldBy(owner)
-      if (ofUser >= 0.4 * free) return false
-      // The only tenant may be the whole application, so it leaves just enough for another to begin.
-      if (this.#answering.has(owner.tenant))
-        return ofTenant < (this.#ofTenant.size > 1 ? 1 : 7) * free
+      if (ofUser >= SHARES.user * free) return false
+      if (this.#answering.has(owner.tenant)) return ofTenant < tenantShare * free
       if (ofTenant === 0 || ofTenant + ofUser < unreserved) return true
       return ofUser === 0 && unreserved > 0 && this.#hasOtherCause(owner)
     }

@@ -1,4 +1,5 @@
-// The grammar of a list in a variable or a flag of `respcast init`: items between commas or white space, or a JSON array.
+// The grammar of a list in a variable or a flag of `respcast init`: items between commas or white space, or a JSON array. Anything else
+// is an error, and is never read as more items.
 
 /** The remedy for a list that {@link readList} rejects. */
 export const LIST_FORM = 'Write a,b or a JSON array such as ["a","b"], without comments.'
@@ -61,7 +62,7 @@ export function readPatterns(text: string): string[] | string {
     : items
 }
 
-/** Reports whether the words of a list in a file or a flag are a JSON array, or end in a comment, which would add items. */
+/** Reports whether the words of a list in a file or a flag have brackets, a variable's name or a comment, which would be items. */
 export function isForeignList(words: readonly string[]): boolean {
   const text = words.map((word) => word.replaceAll(' ', '_')).join(' ')
   return (
