@@ -8,14 +8,15 @@ import { commandHere } from '../../support/process.ts'
 import { eventually, RealFleet, tokenOf } from '../../support/upstream/real-fleet.ts'
 import { Node } from '../../support/topologies/node.ts'
 
-test('a deploy with the pasted users of init serves after one with requirepass', async () => {
+test('a deploy with the users of init in a variable serves after one with requirepass', async () => {
   const fleet = await RealFleet.start()
   const old = await fleet.add('old', { env: { RESPCAST_CONF_REQUIREPASS: 'old' } })
   const folder = folderWith()
   await commandHere(['init'], folder)
   const text = (name) => readFileSync(join(folder, name), 'utf8').trim()
+  const users = text('users.acl').replaceAll(/^(user |#.*)/gm, '')
   const next = await fleet.add('next', {
-    env: { RESPCAST_CONF_USER: text('users.acl'), RESPCAST_CONF_JWT_CEILING: 'browsers' },
+    env: { RESPCAST_CONF_USER: users, RESPCAST_CONF_JWT_CEILING: 'browsers' },
   })
   expect(await next.ask(`AUTH jwt ${await tokenOf('42')}`, 'SUBSCRIBE room:7')).toEqual([
     'subscribe',

@@ -32,6 +32,9 @@ test('a line that starts with its directive is rejected with the form to write',
   expect(() => linesOf('history', { RESPCAST_CONF_HISTORY: 'history a:* count 5' })).toThrow(
     'Write only the value, without history.',
   )
+  expect(() => linesOf('user', { RESPCAST_CONF_USER: 'user a on\nuser b on' })).toThrow(
+    'Write only the value, without user.',
+  )
 })
 
 test('the rules of a user are not split at commas, and a password keeps every byte', () => {
