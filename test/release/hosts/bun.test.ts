@@ -35,6 +35,8 @@ async function startUpstream(): Promise<object> {
   onTestFinished(() => valkey.stop())
   // With a lower limit, a gateway logs a warning.
   await askNode(valkey.node, 'CONFIG', 'SET', 'client-output-buffer-limit', 'pubsub 256mb 128mb 60')
+  // Without persistence too, once it has run for 2 s.
+  await askNode(valkey.node, 'CONFIG', 'SET', 'appendonly', 'yes')
   const directives = { upstream: valkey.url }
   // History continues only while one gateway records it.
   await startBun(directives)
