@@ -6,8 +6,7 @@ import { replaceFileLater, SharedWrites } from '../../foundation/storage/files.t
 import type { Logger } from '../../foundation/base/log.ts'
 import type { Scheduler } from '../../foundation/base/scheduler.ts'
 import { RespcastError } from '../../foundation/base/errors.ts'
-import { readRegularText } from '../../foundation/config/files.ts'
-import { decodeTextFile } from '../../foundation/base/text-encoding.ts'
+import { decodeTextFile, textOrEmpty } from '../../foundation/base/text-encoding.ts'
 import type { WorkerLink } from '../../foundation/base/worker-link.ts'
 import type { UserTable } from './users.ts'
 import type { CommandCatalog } from './catalog.ts'
@@ -189,7 +188,7 @@ export class AclFile {
     const old = await readIfExists(path)
     const found = old && digestOf(old)
     const comments =
-      old && found !== this.#written ? readComments(readRegularText(path)) : this.#comments
+      old && found !== this.#written ? readComments(textOrEmpty(old)) : this.#comments
     const content = withComments(lines, comments)
     const digest = digestOf(content)
     const oldDigest = found ?? digest

@@ -38,3 +38,12 @@ export function decodeTextFile(bytes: Buffer, name: string): string {
   const usesCr = lines.split('\r').length > lines.split('\n').length
   return (usesCr ? lines.replaceAll('\r', '\n') : lines).replaceAll(/(?<=^|\n)\xef\xbb\xbf/g, '')
 }
+
+/** As {@link decodeTextFile}, for a reader that leaves errors to the file's own. Empty for a file that is no text. */
+export function textOrEmpty(bytes: Buffer): string {
+  try {
+    return decodeTextFile(bytes, '')
+  } catch {
+    return ''
+  }
+}

@@ -1,5 +1,5 @@
 import { readFileSync, statSync, type Stats } from 'node:fs'
-import { decodeTextFile } from '../base/text-encoding.ts'
+import { textOrEmpty } from '../base/text-encoding.ts'
 import { DIRECTIVES, findDirective, type LineStart, type NameOf } from './directives.ts'
 import { issuersOf } from './issuers.ts'
 import type { Settings } from './settings.ts'
@@ -54,11 +54,7 @@ export function readRegularFile(path: string): string {
 
 /** As {@link readRegularFile}, decoded. Empty for a file that is no text. */
 export function readRegularText(path: string): string {
-  try {
-    return decodeTextFile(Buffer.from(readRegularFile(path), 'latin1'), path)
-  } catch {
-    return ''
-  }
+  return textOrEmpty(Buffer.from(readRegularFile(path), 'latin1'))
 }
 
 /** Reports whether `history-save` applies. A gateway's history is in its upstream, and the default gives no server its first file. */
