@@ -245,7 +245,7 @@ function addedTo(current: Setting, kind: SourceKind): Setting['value'] | undefin
 
 function refuseSecondUser(current: Setting, directive: Directive, statement: Statement): void {
   const [name] = statement.words
-  if (valueOf(current, 'lines').some(([known]) => known === name)) {
+  if (valueOf(current, 'lines').some((line) => line[0] === name)) {
     throw valueError(statement, directive, {
       reason: `Error in user declaration '${name}': Duplicate user found. A user can only be defined once in config files`,
     })

@@ -154,17 +154,30 @@ function parseByType(
     case 'buffer-limits':
       return parseBufferLimits(words, (previous as BufferLimits | undefined) ?? NO_LIMITS)
     case 'lines': {
-      const lines = [
-        ...((previous as Lines | undefined) ?? []),
-        spec.canonicalLine?.(words) ?? words,
-      ]
-      return { value: lines, text: lines.map((line) => line.map(quoteWord).join(' ')).join('\n') }
+      const before = (previous as Lines | undefined) ?? []
+      const line = spec.canonicalLine?.(words) ?? words
+      const value = [...before, line]
+      const text =
+        before.length === 0 ? lineText(line) : `${textOfLines(before)}\n${lineText(line)}`
+      linesTexts.set(value, text)
+      return { value, text }
     }
     default: {
       const [word] = words
       return word === undefined || words.length > 1 ? WRONG_COUNT : parseWord(spec, word)
     }
   }
+}
+
+/** Each line extends the text so far. Quoting all of them again would take minutes for a file of many users. */
+const linesTexts = new WeakMap<Lines, string>()
+
+function textOfLines(lines: Lines): string {
+  return linesTexts.get(lines) ?? lines.map(lineText).join('\n')
+}
+
+function lineText(words: readonly string[]): string {
+  return words.map(quoteWord).join(' ')
 }
 
 function parseWord(spec: Spec, word: string): Parsed | Refusal {
