@@ -225,9 +225,9 @@ export class Login {
     this.#failures = new LoginFailures(parts)
     this.tickets = new Tickets(parts)
     this.recentUsers = new RecentUsers(parts.clock)
-    parts.tokens.onChange(({ before, after }) => {
+    parts.tokens.onChange(({ client, before, after }) => {
       if (after) this.recentUsers.noteLogin(after)
-      else if (before) this.recentUsers.noteLogout(before)
+      else if (before) this.recentUsers.noteLogout(before, client.closeCause)
     })
     const user = newUser(parts.table.catalog, '', { pubsubDefault: 'resetchannels' })
     this.#nobody = { user, ceilings: [], token: undefined }

@@ -1,5 +1,6 @@
 import { LRUCache } from 'lru-cache'
 import type { Clock } from '../../foundation/base/clock.ts'
+import { CLOSES, type CloseCause } from '../client/close.ts'
 import type { CompiledGrant } from '../token/grant/grants.ts'
 import { namesOf } from '../token/revoke/revocation.ts'
 import type { LoginFailure } from './login-failures.ts'
@@ -17,6 +18,8 @@ interface RecentUser {
   readonly seenAtMs: number
   /** The last token that passed validation, even if it was revoked. */
   readonly token: TokenFacts | undefined
+  /** Why the last session ended: the text of its close, or else the name. */
+  readonly ending: string | undefined
   /** The last rejected login, unless a later one succeeded. */
   readonly rejection: { readonly reason: LoginFailure; readonly atMs: number } | undefined
 }
@@ -48,16 +51,22 @@ export class RecentUsers {
     this.#users.delete(userName)
   }
 
-  noteLogout(grant: CompiledGrant): void {
-    this.#put(grant.userName, factsOf(grant), this.get(grant.userName)?.rejection)
+  /** @param cause Undefined if the connection stays open. */
+  noteLogout(grant: CompiledGrant, cause: (CloseCause & { text?: string }) | undefined): void {
+    // A client whose token has expired may leave before the grace period is over.
+    const close = grant.expiresAtMs <= this.#clock.wallMs() ? CLOSES.tokenExpired : cause
+    const ending = close?.text || close?.name
+    const rejection = this.get(grant.userName)?.rejection
+    this.#put(grant.userName, { token: factsOf(grant), ending, rejection })
   }
 
   noteRejection(name: string, reason: LoginFailure, grant?: CompiledGrant): void {
     const token = grant ? factsOf(grant) : this.get(name)?.token
-    this.#put(name, token, { reason, atMs: this.#clock.wallMs() })
+    const rejection = { reason, atMs: this.#clock.wallMs() }
+    this.#put(name, { token, ending: undefined, rejection })
   }
 
-  #put(name: string, token: RecentUser['token'], rejection: RecentUser['rejection']): void {
-    this.#users.set(name, { seenAtMs: this.#clock.wallMs(), token, rejection })
+  #put(name: string, facts: Omit<RecentUser, 'seenAtMs'>): void {
+    this.#users.set(name, { seenAtMs: this.#clock.wallMs(), ...facts })
   }
 }

@@ -1,7 +1,7 @@
 import { DEFAULT_ISSUER, subjectOf, userOf } from '../../../../shared/protocol/subject.ts'
 import { NO_SUCH_CLIENT_ID } from '../../../../shared/protocol/texts.ts'
 import { factsOf, type TokenFacts } from '../../../access/auth/recent-users.ts'
-import { fromByteString } from '../../../foundation/base/byte-string.ts'
+import { fromByteString, toByteString } from '../../../foundation/base/byte-string.ts'
 import { issuersOf } from '../../../foundation/config/issuers.ts'
 import type { Request } from '../../../core/resp/request.ts'
 import { effectivePermissions } from '../../../access/token/explain/effective.ts'
@@ -33,9 +33,10 @@ function tokenUser({ reply, server }: ReadContext, request: Request): void {
     if (grant && tokens.push(factsOf(grant)) === LISTED_TOKENS) break
   }
   if (recent?.token) tokens.push(recent.token)
-  reply.map(5)
+  reply.map(6)
   writeField(reply, 'cutoff', cutoffMs)
   writeField(reply, 'seen-at', recent && Math.floor(recent.seenAtMs))
+  writeField(reply, 'ending', recent?.ending && toByteString(recent.ending))
   writeField(reply, 'rejected-at', recent?.rejection && Math.floor(recent.rejection.atMs))
   writeField(reply, 'rejection', recent?.rejection?.reason)
   reply.bulk('tokens')

@@ -65,3 +65,14 @@ test("the cutoff is the server's time plus the leeway of the user's issuer", asy
   })
   expect(await ask(core, 'RESPCAST USER jwt@unknown:42')).toMatchObject({ cutoff: null })
 })
+
+test.each([
+  ['token expired', (core) => core.clock.advance(86_400_000)],
+  ['killed', (core) => ask(core, 'CLIENT KILL USER jwt:Ada')],
+  ['token revoked', (core) => ask(core, 'TOKEN REVOKE SUB Ada')],
+])('the end of a session is remembered: %s', async (ending, end) => {
+  const core = new TestCore()
+  await core.connect({ transport: 'websocket', token: ada() }).settled()
+  await end(core)
+  expect(await ask(core, 'RESPCAST USER Ada')).toMatchObject({ ending })
+})
