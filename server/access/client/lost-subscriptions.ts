@@ -71,7 +71,7 @@ export function ruleOfSession(
  *
  * @param after The changed user; undefined if it was deleted.
  */
-function ruleOfOwner(user: string, after: User | undefined): SubscriptionRule {
+export function ruleOfOwner(user: string, after: User | undefined): SubscriptionRule {
   const covers = after ? coverageOf(after) : () => false
   return (space, name, owner) => {
     if (owner !== user || covers(name, space === 'pattern')) return undefined

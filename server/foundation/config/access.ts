@@ -40,7 +40,8 @@ export function listConfig(
   return [...found.values()]
 }
 
-function shownText(setting: Setting): string {
+/** A value as CONFIG GET shows it, without secrets. */
+export function shownText(setting: Setting): string {
   const { directive, text } = setting
   if (directive.sensitive !== true) return text
   if (directive.type !== 'lines') return redact(directive, text)

@@ -88,6 +88,13 @@ export function* rewritingConfig(
   return [...kept, ...added].map((line) => `${line}\n`).join('')
 }
 
+/** The directives that have a line in only one of two texts of a file. */
+export function editedDirectives(before: string, after: string): DirectiveName[] {
+  const lines = new Set(before.split('\n')).symmetricDifference(new Set(after.split('\n')))
+  const names = [...lines].flatMap((line) => findDirective(readLine(line)?.name ?? '')?.name ?? [])
+  return [...new Set(names)]
+}
+
 /** What is known of a file while its lines are judged, first to last. */
 interface FileLines {
   readonly statements: readonly (Statement | undefined)[]

@@ -13,6 +13,7 @@ import {
   listConfig,
   readPairs,
   setError,
+  shownText,
   type Change,
   type Pair,
   type SetClient,
@@ -45,6 +46,20 @@ interface Reloaded extends Omit<Merged, 'settings'> {
   /** Directives whose file is a pipe, and was not read again. */
   readonly pipes: readonly string[]
 }
+
+/** The value that a restart would give a directive. */
+interface AfterRestart {
+  readonly name: string
+  /** As CONFIG GET would show it. */
+  readonly text: string
+  readonly where: string
+  /** It is the value in effect. */
+  readonly lasts: boolean
+  /** Its source wins over the configuration file, so CONFIG REWRITE cannot change it. */
+  readonly overridesFile: boolean
+}
+
+const OVERRIDING: readonly SourceKind[] = ['environment', 'command-line', 'option']
 
 /** The highest value that the machine allows for a number. */
 interface Bound {
@@ -206,6 +221,27 @@ export class Config extends Settings {
       const initial = defaultSetting(directive, isPublic).text
       return text === initial ? [] : [{ name: directive.name, initial, where: source.where }]
     })
+  }
+
+  /**
+   * The directives that a restart would change, or would take from a source that overrides the file. It reads the file again.
+   *
+   * @throws {ConfigError} The configuration file cannot be used.
+   */
+  afterRestart(sources = this.#reread?.().settings ?? this.#base): AfterRestart[] {
+    return [...this.#fitted(sources)].flatMap(([name, setting]) => {
+      const { directive, source } = setting
+      if (directive.hidden || directive.fileOnly) return []
+      const lasts = sortedLines(setting) === sortedLines(this.settings.get(name))
+      const overridesFile = OVERRIDING.includes(source.kind)
+      if (lasts && !overridesFile) return []
+      return [{ name, text: shownText(setting), where: source.where, lasts, overridesFile }]
+    })
+  }
+
+  /** The values from CONFIG SET that a restart would undo, going by the file as it was last read or written. */
+  unsaved(): AfterRestart[] {
+    return this.afterRestart(this.#base).filter(({ lasts }) => !lasts)
   }
 
   /**

@@ -87,6 +87,14 @@ export function isDenied(grant: Pick<CompiledGrant, 'deny'>, channel: string): b
   return grant.deny.some(({ pattern, glob }) => pattern === '*' || glob.matches(channel))
 }
 
+/** Reports whether one of these stored users is a ceiling of a grant: its own, or its issuer's. */
+export function isBoundBy(
+  { userName, issuerCeiling }: CompiledGrant,
+  names: ReadonlySet<string>,
+): boolean {
+  return names.has(userName) || (issuerCeiling !== '' && names.has(issuerCeiling))
+}
+
 /** The empty list of all sessions. */
 const NONE: readonly never[] = []
 
@@ -165,6 +173,17 @@ export class GrantCompiler {
     if (!isNew && selectors === grant.user.selectors) return grant
     const user = selectors === grant.user.selectors ? grant.user : { ...grant.user, selectors }
     return { ...grant, user, issuerCeiling: token.issuer.ceiling, token, usersVersion }
+  }
+
+  /** A compiler for dry runs, in which one stored user is replaced or missing. */
+  assuming(name: string, user: User | undefined): GrantCompiler {
+    const { findUser } = this.#parts
+    return new GrantCompiler({
+      ...this.#parts,
+      findUser: (wanted) => (wanted === name ? user : findUser(wanted)),
+      // No grant has this version, so each is compiled again.
+      usersVersion: () => -1,
+    })
   }
 
   /** The identity of a session of this grant, under the current ceilings. */

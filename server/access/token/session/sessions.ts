@@ -4,7 +4,7 @@ import { isRoleName, isTokenUserName } from '../../acl/user.ts'
 import type { Client } from '../../client/client.ts'
 import { CLOSES, type CodedCause } from '../../client/close.ts'
 import { lostSubscriptions, ruleOfSession } from '../../client/lost-subscriptions.ts'
-import type { CompiledGrant } from '../grant/grants.ts'
+import { isBoundBy, type CompiledGrant } from '../grant/grants.ts'
 import type { Eventually } from '../../../foundation/base/eventually.ts'
 import { TokenOverlay } from '../revoke/channels.ts'
 import { Enforcement } from '../revoke/enforcement.ts'
@@ -16,6 +16,7 @@ import { tell, tokenPushes, unsubscribePush } from './pushes.ts'
 import { Reviews } from './reviews.ts'
 import type { SessionHost } from './host.ts'
 import { Session } from './session.ts'
+import { changeTrial, type Fate } from './trial.ts'
 
 /** The refreshes of provisional tokens are spread over this range of waits. */
 const [MIN_WAIT_MS, SPREAD_MS] = [500, 2_000]
@@ -186,6 +187,11 @@ export class TokenSessions {
     return true
   }
 
+  /** See {@link changeTrial}. */
+  trial(change: UserChange): (client: Client) => Fate | undefined {
+    return changeTrial(change, this.#parts, (client) => this.grantOf(client))
+  }
+
   /** Re-evaluates the sessions that a change of stored users concerns. @returns Those that were closed, or lost a subscription. */
   #usersChanged(changes: readonly UserChange[]): Eventually<number> {
     const changed = changes.filter(({ before, after }) => before !== after)
@@ -290,12 +296,4 @@ export class TokenSessions {
   #cut(client: Client, cause: CodedCause): void {
     this.revocation.cut(client, cause, tokenPushes.revoked('', cause.text))
   }
-}
-
-/** Reports whether one of these stored users is a ceiling of a grant: its own, or its issuer's. */
-function isBoundBy(
-  { userName, issuerCeiling }: CompiledGrant,
-  names: ReadonlySet<string>,
-): boolean {
-  return names.has(userName) || (issuerCeiling !== '' && names.has(issuerCeiling))
 }

@@ -1,5 +1,4 @@
 import { mayEverRun } from '../../../access/acl/authorize.ts'
-import { toByteString } from '../../../foundation/base/byte-string.ts'
 import { Client } from '../../../access/client/client.ts'
 import type { NameTraffic } from '../../../core/pubsub/meter.ts'
 import type { Subscriber } from '../../../core/pubsub/subscriber.ts'
@@ -145,19 +144,6 @@ function denied({ client, reply, server }: CommandContext, request: Request): vo
   )
 }
 
-/** RESPCAST CHANGED: the directives that differ from their default. Values are left to CONFIG GET. */
-function changed({ reply, server }: CommandContext): void {
-  const changes = server.config.changed()
-  reply.map(changes.length)
-  for (const { name, initial, where } of changes) {
-    reply.bulk(name)
-    writeFields(reply, [
-      ['default', initial],
-      ['source', toByteString(where)],
-    ])
-  }
-}
-
 /** Reports whether a subcommand has no arguments, or just this option and its value. */
 function hasAtMostOption(request: Request, option: string): boolean {
   return request.count === 2 || (request.count === 4 && request.text(2).toLowerCase() === option)
@@ -180,14 +166,6 @@ const COMMON = { ...ADMIN, since: '0.1.0' } as const satisfies Partial<CommandDa
 
 /** Subcommands of RESPCAST that inspect a running server and change nothing. */
 export const INSPECTIONS: Readonly<Record<string, CommandData>> = {
-  changed: {
-    ...COMMON,
-    arity: 2,
-    summary: 'Lists the directives that differ from their default, and where each was set.',
-    complexity: 'O(N) with N the number of directives.',
-    guards: LISTING,
-    handler: changed,
-  },
   channel: {
     ...COMMON,
     arity: -3,

@@ -3,6 +3,8 @@ import { describeUser } from '../../../access/acl/describe.ts'
 import type { LocalConfig } from '../../../access/acl/local-config.ts'
 import type { User } from '../../../access/acl/user.ts'
 import type { UserTable } from '../../../access/acl/users.ts'
+import type { DirectiveName } from '../../../foundation/config/directives.ts'
+import { editedDirectives } from '../../../foundation/config/rewrite.ts'
 import type { Config } from '../../../foundation/config/store.ts'
 import { replaceFileLater, SharedWrites } from '../../../foundation/storage/files.ts'
 import type { Logger } from '../../../foundation/base/log.ts'
@@ -34,9 +36,17 @@ export class ConfigFile {
 
   /** CONFIG REWRITE. Never rejects. @returns The error without its code, if any. */
   rewrite(): Promise<string | undefined> {
-    if (this.#config.file === undefined)
-      return Promise.resolve('The server is running without a config file')
     return this.#writes.request()
+  }
+
+  /** A dry run of {@link rewrite}. @returns The directives whose lines would change, or the error. */
+  async preview(): Promise<DirectiveName[] | string> {
+    try {
+      const { before, after } = await this.#render()
+      return editedDirectives(before, after)
+    } catch (error) {
+      return `Reading config file: ${(error as NodeJS.ErrnoException).code ?? 'failed'}`
+    }
   }
 
   /** Settles when no write is under way or waits. */
@@ -44,22 +54,31 @@ export class ConfigFile {
     return this.#writes.settled()
   }
 
+  /** Reads the file, and brings its text up to date. */
+  async #render(): Promise<{ saved: Buffer; before: string; after: string; users: User[] }> {
+    const config = this.#config
+    const path = config.file ?? ''
+    const saved = await readFile(path)
+    const before = decodeTextFile(saved, path)
+    // Settings and users are replaced and never changed, so that all slices see one state.
+    const users = config.text('aclfile') === '' ? this.#users.list() : []
+    const steps = config.rewriting(before, rulesOf(users))
+    const slice = this.#scheduler.timeSlice()
+    let step = steps.next()
+    while (step.done !== true) {
+      if (slice.isOver) await slice.next()
+      step = steps.next()
+    }
+    return { saved, before, after: step.value, users }
+  }
+
   async #write(): Promise<string | undefined> {
     const config = this.#config
     const path = config.file ?? ''
     try {
-      const saved = await readFile(path)
-      // Settings and users are replaced and never changed, so that all slices see one state.
-      const users = config.text('aclfile') === '' ? this.#users.list() : []
-      const steps = config.rewriting(decodeTextFile(saved, path), rulesOf(users))
-      const slice = this.#scheduler.timeSlice()
-      let step = steps.next()
-      while (step.done !== true) {
-        if (slice.isOver) await slice.next()
-        step = steps.next()
-      }
+      const { saved, after, users } = await this.#render()
       const lineEnd = toUtf8(saved, path).includes('\r\n') ? '\r\n' : '\n'
-      const content = Buffer.from(step.value.replaceAll('\n', lineEnd), 'latin1')
+      const content = Buffer.from(after.replaceAll('\n', lineEnd), 'latin1')
       const write = (): Promise<void> => replaceFileLater(path, content, undefined, 'kept')
       await (users.length === 0 ? write() : this.#localConfig.saving(users, write))
       config.rewritten()

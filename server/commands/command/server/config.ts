@@ -1,11 +1,12 @@
 import * as arg from '../argument.ts'
-import { mayHoldSecret } from '../../../foundation/config/directives.ts'
+import { toByteString } from '../../../foundation/base/byte-string.ts'
+import { findDirective, mayHoldSecret } from '../../../foundation/config/directives.ts'
 import { warningsOfDuration } from '../../../foundation/config/warnings/duration-warnings.ts'
 import { resetHookStatistics } from '../../stats/hooks.ts'
 import type { Request } from '../../../core/resp/request.ts'
 import { textsFrom } from '../arguments.ts'
 import { ADMIN, CONTAINER, helpOf } from '../container.ts'
-import type { CommandContext, Completion, WarningContext } from '../context.ts'
+import type { CommandContext, Completion, Services, WarningContext } from '../context.ts'
 import { SYNTAX_ERROR } from '../error-texts.ts'
 import { LISTING, PLAIN } from '../guards/description.ts'
 import { writeFields } from '../replies.ts'
@@ -30,26 +31,32 @@ function set(context: CommandContext, request: Request): void | Promise<Completi
 }
 
 function setWarnings(context: WarningContext, request: Request): string[] {
-  const ofValues = textsFrom(request, 2).flatMap((name, at, words) =>
-    at % 2 === 0 ? warningsOfDuration(name, Number(words[at + 1])) : [],
-  )
-  return [...ofValues.map(({ text }) => text), ...scopeWarnings(context)]
+  const words = textsFrom(request, 2)
+  const names = words.filter((_word, at) => at % 2 === 0)
+  const ofValues = names.flatMap((name, at) => warningsOfDuration(name, Number(words[2 * at + 1])))
+  return [...ofValues.map(({ text }) => text), ...scopeWarnings(context, names)]
 }
 
-function scopeWarnings({ server }: WarningContext): string[] {
+function scopeWarnings({ server }: WarningContext, names: readonly string[]): string[] {
   const { worker, config: settings } = server
   if (worker)
     return [
       'The change is local to this worker, and will not survive a restart. Edit the configuration and send SIGHUP',
     ]
-  const remedy =
-    settings.file === undefined ? 'add it to the flags or the environment' : 'run CONFIG REWRITE'
-  return [
-    ...(settings.text('upstream') === ''
+  const warnings =
+    settings.text('upstream') === ''
       ? []
-      : ['The change is local to this gateway. Repeat it at each gateway']),
-    `The change will not survive a restart. To keep it, ${remedy}`,
-  ]
+      : ['The change is local to this gateway. Repeat it at each gateway']
+  const changed = names.map((name) => findDirective(name)?.name)
+  const lost = settings.unsaved().filter(({ name }) => changed.some((each) => each === name))
+  if (lost.length === 0) return warnings
+  const winner = lost.find(({ overridesFile }) => overridesFile)
+  const usual =
+    settings.file === undefined ? 'add it to the flags or the environment' : 'run CONFIG REWRITE'
+  const remedy = winner
+    ? `change ${winner.name} where it is set at startup: ${toByteString(winner.where)}`
+    : usual
+  return [...warnings, `The change will not survive a restart. To keep it, ${remedy}`]
 }
 
 function resetStat({ reply, server }: CommandContext): void {
@@ -61,15 +68,16 @@ function resetStat({ reply, server }: CommandContext): void {
   reply.ok()
 }
 
-function rewrite(context: CommandContext): void | Promise<Completion> {
-  const { server } = context
+/** The reason why CONFIG REWRITE cannot work on this server; undefined if it can. */
+export function whyNoRewrite({ config: settings, worker }: Services): string | undefined {
   // Each worker has its own CONFIG SET values, and a client cannot choose its worker.
-  if (server.worker) {
-    context.reply.error(
-      'ERR CONFIG REWRITE is not available with workers. Edit the file and send SIGHUP',
-    )
-    return
-  }
+  if (worker) return 'CONFIG REWRITE is not available with workers. Edit the file and send SIGHUP'
+  return settings.file === undefined ? 'The server is running without a config file' : undefined
+}
+
+function rewrite({ reply: now, server }: CommandContext): void | Promise<Completion> {
+  const refusal = whyNoRewrite(server)
+  if (refusal !== undefined) return now.error(`ERR ${refusal}`)
   return server.configFile.rewrite().then((error) => ({ reply }) => {
     server.sharedUsers.saved()
     if (error === undefined) reply.ok()

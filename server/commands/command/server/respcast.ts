@@ -12,8 +12,10 @@ import { ADMIN, CONTAINER, helpOf, readOnly } from '../container.ts'
 import type { CommandContext, ReadCompletion, ReadContext } from '../context.ts'
 import { AUDIT } from '../diagnostics/audit.ts'
 import { authfailures } from '../diagnostics/auth-failures.ts'
+import { CHANGED } from '../diagnostics/changed.ts'
 import { FLEET } from '../diagnostics/fleet.ts'
 import { FOLLOWERS } from '../diagnostics/followers.ts'
+import { IMPACT } from '../diagnostics/impact.ts'
 import { INSPECTIONS } from '../diagnostics/inspect.ts'
 import { MESSAGES } from '../diagnostics/messages.ts'
 import { RULES } from '../diagnostics/rules.ts'
@@ -199,6 +201,7 @@ export const respcast: CommandData = {
   subcommands: {
     audit: AUDIT,
     authfailures,
+    changed: CHANGED,
     check: {
       ...COMMON,
       arity: -3,
@@ -226,6 +229,7 @@ export const respcast: CommandData = {
     },
     fleet: FLEET,
     followers: FOLLOWERS,
+    impact: IMPACT,
     messages: MESSAGES,
     nodes: {
       ...COMMON,

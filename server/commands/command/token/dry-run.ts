@@ -14,7 +14,7 @@ import { readAtOthers } from '../diagnostics/fleet.ts'
 import { writeBulks, writeField } from '../replies.ts'
 
 /** Number of sessions that a dry run shows. */
-const SAMPLE_SIZE = 10
+export const SAMPLE_SIZE = 10
 
 const CUTOFF = 'revocation-cutoff'
 

@@ -14,7 +14,7 @@ const EXEMPT =
   config|get info lastsave latency|doctor latency|graph latency|histogram latency|history latency|latest module|list role
   respcast|audit respcast|authfailures respcast|changed respcast|channel respcast|check respcast|clients respcast|fleet
   respcast|followers respcast|history respcast|messages respcast|nodes respcast|patterns respcast|rules respcast|subscriptions
-  respcast|permissions respcast|seen respcast|user
+  respcast|impact respcast|permissions respcast|seen respcast|user
   respcast|ticket respcast|top respcast|usage slowlog|get slowlog|len token|explain token|lift token|revocations token|revoke token|unrevoke`.split(
     /\s+/,
   )
