@@ -222,9 +222,9 @@ describeInChromium('removing access in the console, on the files of respcast ini
   })
 
   test.each([
-    ['browsers', /^2 live connections affected$/],
-    ['jwt:ida', /^1 live connection affected:/],
-    ['role:guest', /^2 live connections affected:/],
+    ['browsers', /^Of 2 live connections, /],
+    ['jwt:ida', /^Of 1 live connection, /],
+    ['role:guest', /^Of 2 live connections, /],
   ])('disabling or deleting %s counts the sessions under it', async (name, count) => {
     await ask(admin, 'ACL', 'SETUSER', 'role:guest', '+subscribe', '&news')
     await ask(admin, 'ACL', 'SETUSER', 'jwt:ida', 'on', '+@all', '&*')

@@ -251,13 +251,13 @@ describeInChromium("an operator's tasks in the console", (browser) => {
     await own.waitFor('tiles', /– in 15 min.*Connections2/)
   })
 
-  test('the question before a save shows what it would undo of a change made meanwhile', async () => {
+  test('the editor shows a change made meanwhile, which a save would undo', async () => {
     await open('users?name=role:member')
     await field('Channels').last().fill('typing:{sub} chat')
     await bed.command('ACL', 'SETUSER', 'role:member', '(+subscribe &alerts)')
-    await console.button('Save').click()
-    await field('Changes').waitFor()
-    expect(await field('Changes').textContent()).toContain('Removed: subscribe on alerts')
+    await console.button('Save').click({ force: true })
+    await console.waitFor('conflict', /Added: .*&alerts/)
+    expect(await page.getByTestId('confirm').count()).toBe(0)
   })
 
   test('revocations that may not be listed are not reported as none', async () => {

@@ -74,7 +74,7 @@ describeInChromium('an operator at one gateway, and a page at another one', (bro
     await rules.fill(withNews.replace('&news', ''))
     await console.waitFor('rule-check', 'The rules are valid.')
     await console.page.getByTestId('save-user').click()
-    await console.waitFor('affected', /^1 live connection affected:.*ann/)
+    await console.waitFor('affected', /^Of 1 live connection, 1 will be closed.*ann/)
     await console.page.getByTestId('confirm').click()
     await console.waitFor('notice', 'role:reader saved')
     // It was saved when all had confirmed: from now on nothing gets through.
@@ -107,7 +107,7 @@ describeInChromium('an operator at one gateway, and a page at another one', (bro
 
     await upstream.node.kill()
     await console.waitFor('gateway-warning', 'This gateway is fenced')
-    await console.waitFor('gateway-warning', 'right is fenced or down')
+    await console.waitFor('gateway-warning', 'The state of right is unknown')
     await console.goTo('overview')
     await console.waitFor('gateway-warning', 'This gateway is fenced')
     await upstream.node.start()

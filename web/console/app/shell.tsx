@@ -4,6 +4,8 @@ import type { ConnectionState } from '../../client/index.ts'
 import { Brand } from '../components/brand.tsx'
 import { LogDrawer } from '../components/commands.tsx'
 import { ConfirmHost } from '../components/dialog.tsx'
+import { OutageNote } from '../components/problem.tsx'
+import { causeText } from '../model/errors.ts'
 import { focusHeading } from '../model/focus.ts'
 import { showSeconds } from '../model/format.ts'
 import { answerConfirmation, dismissNotice, notice } from '../model/messages.ts'
@@ -61,8 +63,8 @@ function Shell({ onLogOut }: { readonly onLogOut: () => void }) {
       dismissNotice()
     }
   }, [session])
-  // A question belongs to the place where it was asked.
-  useLayoutEffect(() => answerConfirmation(false), [route.value])
+  // A question belongs to the place where it was asked, and to that connection: after a restart, its IDs name other things.
+  useLayoutEffect(() => answerConfirmation(false), [route.value, session.state.value.status])
 
   return (
     <div class="shell" data-log={showsLog}>
@@ -90,6 +92,7 @@ function ViewHost({ view }: { readonly view: View }) {
   const [{ Loaded, hasFailed }, setState] = useState<{ Loaded?: ComponentType; hasFailed?: true }>(
     {},
   )
+  const isStale = useSession().outage.value !== undefined
   useLayoutEffect(() => {
     document.title = `${view.title} – Respcast console`
     view.load().then(
@@ -104,7 +107,8 @@ function ViewHost({ view }: { readonly view: View }) {
   }, [Loaded])
   if (Loaded)
     return (
-      <main id="main" data-testid={`view-${view.name}`}>
+      <main id="main" data-testid={`view-${view.name}`} data-stale={isStale}>
+        <OutageNote />
         <Loaded />
       </main>
     )
@@ -147,14 +151,14 @@ function NoticeLine() {
 
 /** The list of views: a column, on a phone a row that scrolls. */
 function Navigation({ current }: { readonly current: string }) {
-  const { tail } = useSession()
+  const { tail, outage } = useSession()
   const list = useRef<HTMLElement>(null)
   useLayoutEffect(() => {
     // On a phone the list is a row that scrolls.
     const link = list.current?.querySelector('[aria-current]')
     link?.scrollIntoView({ block: 'nearest', inline: 'center' })
   }, [current])
-  const isTailing = tail.value?.isOn.value
+  const isTailing = tail.value?.isOn.value && !outage.value
   return (
     <nav aria-label="Views" ref={list}>
       {VIEW_GROUPS.map(({ title, views }) => (
@@ -202,11 +206,14 @@ function StatusBar(props: {
 }) {
   const session = useSession()
   const state = session.state.value
+  const isSilent = state.status === 'online' && session.outage.value !== undefined
   return (
     <header class="top">
       <Brand />
       <p class="status" role="status" data-status={state.status} data-testid="status">
-        <span class="status-name">{STATUS_TEXTS[state.status]}</span>{' '}
+        <span class="status-name" data-silent={isSilent}>
+          {isSilent ? 'No response' : STATUS_TEXTS[state.status]}
+        </span>{' '}
         <span class="quiet">{detailOf(state) || `as ${session.user}`}</span>
         {state.status === 'denied' && (
           <button type="button" onClick={() => session.client.retry()}>
@@ -231,7 +238,6 @@ function StatusBar(props: {
 
 function detailOf(state: ConnectionState): string {
   if (!('cause' in state)) return ''
-  const why = state.cause.text || state.cause.name
-  const next = 'retryInMs' in state ? `, retrying in ${showSeconds(state.retryInMs / 1000)}` : ''
-  return why + next
+  const next = 'retryInMs' in state ? ` Retrying in ${showSeconds(state.retryInMs / 1000)}.` : ''
+  return causeText(state.cause) + next
 }

@@ -18,7 +18,11 @@ export function ActionButton(props: {
   readonly onClick?: (button: HTMLButtonElement) => void
   readonly children: ComponentChildren
 }) {
-  const reason = useSession().permissions.whyNot(props.needs) ?? (props.unless || undefined)
+  const { permissions, state } = useSession()
+  const isOffline = state.value.status !== 'online'
+  const reason =
+    permissions.whyNot(props.needs) ??
+    (props.unless || (isOffline ? 'This needs a connection to the server' : undefined))
   return (
     <button
       type={props.onClick ? 'button' : 'submit'}
@@ -26,6 +30,7 @@ export function ActionButton(props: {
       title={reason}
       aria-label={props.label}
       aria-disabled={reason !== undefined}
+      data-action
       data-testid={props.testId}
       onClick={(event) => {
         if (reason === undefined) {
@@ -50,6 +55,19 @@ export function DeniedNote({ needs }: { readonly needs: readonly string[] }) {
     <p class="denied" data-testid="denied">
       Some actions are disabled: user {user} has no permission to run{' '}
       <code>{denied.join(', ')}</code>
+    </p>
+  )
+}
+
+/** Says why an action is disabled on this server. Phones show no tooltip. */
+export function UnavailableNote(props: {
+  readonly action: string
+  readonly reason: string | undefined
+}) {
+  if (props.reason === undefined) return null
+  return (
+    <p class="denied" data-testid="unavailable">
+      <i>{props.action}</i> is disabled. {props.reason}
     </p>
   )
 }

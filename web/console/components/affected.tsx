@@ -1,60 +1,93 @@
 import type { ComponentChildren } from 'preact'
 import type { RuleChange } from '../model/access/acl-rules.ts'
-import { coverageOf, type Affected } from '../model/access/affected.ts'
+import { coverageOf, type Affected, type Impact } from '../model/access/affected.ts'
 import { plural } from '../model/format.ts'
 import { useSession } from '../model/session.ts'
 import { ConnectionLink, UserLink } from './links.tsx'
 
-/** Body of a question about a user: the affected connections, the consequence, and the changes. */
+/** Body of a question about a user: the changes, what becomes of its connections, and a further consequence. */
 export function changeBody(
-  affected: Affected | undefined,
+  impact: Impact | undefined,
   consequence: string,
   change?: RuleChange,
 ): ComponentChildren {
   return (
     <>
-      {change && (
-        <ul class="diff" aria-label="Changes" tabindex={0}>
-          {change.added.length + change.removed.length === 0 && <li>No permission changes.</li>}
-          {change.removed.map((rule) => (
-            <li key={`-${rule}`} data-change="removed">
-              <b>Removed:</b> {shown(rule)}
-            </li>
-          ))}
-          {change.added.map((rule) => (
-            <li key={`+${rule}`} data-change="added">
-              <b>Added:</b> {shown(rule)}
-            </li>
-          ))}
-        </ul>
-      )}
-      <AffectedList affected={affected} />
-      {affected?.count !== 0 && <p class="quiet">{consequence}</p>}
+      {change && <RuleDiff change={change} />}
+      <ImpactList impact={impact} />
+      {consequence !== '' && <p class="caution">{consequence}</p>}
     </>
   )
 }
 
-/** Number of affected live connections, and some of them. */
-export function AffectedList({ affected }: { readonly affected: Affected | undefined }) {
+/** The rules that a change adds and removes, without passwords. */
+export function RuleDiff({ change }: { readonly change: RuleChange }) {
+  return (
+    <ul class="diff" aria-label="Changes" tabindex={0}>
+      {change.added.length + change.removed.length === 0 && <li>No permission changes.</li>}
+      {change.removed.map((rule) => (
+        <li key={`-${rule}`} data-change="removed">
+          <b>Removed:</b> {shown(rule)}
+        </li>
+      ))}
+      {change.added.map((rule) => (
+        <li key={`+${rule}`} data-change="added">
+          <b>Added:</b> {shown(rule)}
+        </li>
+      ))}
+    </ul>
+  )
+}
+
+function ImpactList({ impact }: { readonly impact: Impact | undefined }) {
   const session = useSession()
-  if (!affected) return <p class="quiet">Could not determine the affected connections.</p>
+  if (!impact) return <p class="quiet">Could not determine the affected connections.</p>
+  const { kept, closed, unsubscribed, sample } = impact
+  const all = plural(kept + closed + unsubscribed, 'live connection') + coverageOf(session)
+  return (
+    <div data-testid="affected">
+      <p>
+        Of {all}, <b>{closed === 0 ? 'none' : closed.toLocaleString('en')} will be closed</b>
+        {unsubscribed > 0 && (
+          <b>, and {unsubscribed.toLocaleString('en')} will lose subscriptions</b>
+        )}
+        .
+      </p>
+      <Sample affected={{ count: closed + unsubscribed, sample }} />
+    </div>
+  )
+}
+
+/** Number of affected live connections, and some of them. */
+export function AffectedList({ affected }: { readonly affected: Affected }) {
+  const session = useSession()
   return (
     <div data-testid="affected">
       <p>
         <b>{plural(affected.count, 'live connection')}</b> affected
         {coverageOf(session)}
-        {affected.sample.length > 0 &&
-          (affected.count > affected.sample.length ? ` (showing ${affected.sample.length}):` : ':')}
+        {affected.sample.length > 0 && ':'}
       </p>
-      <ul class="sample">
-        {affected.sample.map((row) => (
-          <li key={row.id}>
-            <UserLink user={row.user} /> <span class="quiet">{row.origin || row.address}</span>{' '}
-            <ConnectionLink id={row.id} />
-          </li>
-        ))}
-      </ul>
+      <Sample affected={affected} />
     </div>
+  )
+}
+
+/** The users behind a count of connections. */
+export function Sample({ affected: { count, sample } }: { readonly affected: Affected }) {
+  if (sample.length === 0) return null
+  return (
+    <ul class="sample" data-testid="sample">
+      {sample.map((row) => (
+        <li key={row.id}>
+          <UserLink user={row.user} /> <span class="quiet">{row.origin || row.address}</span>{' '}
+          <ConnectionLink id={row.id} />
+        </li>
+      ))}
+      {count > sample.length && (
+        <li class="quiet">and {(count - sample.length).toLocaleString('en')} more</li>
+      )}
+    </ul>
   )
 }
 

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks'
-import type { ConnectionRow } from '../model/client-list.ts'
+import { readClients, type ConnectionRow } from '../model/client-list.ts'
 import { readSearch, searchCommand } from '../model/connection-search.ts'
+import { tokenUserOf } from '../model/names.ts'
 import type { Resource } from '../model/resource.ts'
 import { useSession } from '../model/session.ts'
 import { useSettled } from '../model/settled.ts'
@@ -29,7 +30,11 @@ export function useConnections(words: string): {
     async (source) => {
       const list = readSearch(await fleet.ask(searchCommand(asked, limit, fleet.size), source))
       if (asked === '') setIsTruncated(list.total > list.rows.length)
-      return list
+      if (!/^\S+$/.test(asked) || list.total === list.rows.length) return list
+      // Ports and IDs that contain a number must not crowd out the user of that name.
+      const named = await fleet.ask(['RESPCAST', 'CLIENTS', 'USER', tokenUserOf(asked)], source)
+      const rows = new Map([...list.rows, ...readClients(named)].map((row) => [row.id, row]))
+      return { ...list, rows: [...rows.values()] }
     },
     `${limit} ${asked}`,
     limit > FIRST_ROWS ? SLOW_REFRESH_MS : REFRESH_MS,

@@ -1,12 +1,12 @@
 import { showId } from '../../../shared/base/id.ts'
 import { subjectOf } from '../../../shared/protocol/subject.ts'
-import { killConnections, signOutUsers } from '../model/access/affected.ts'
 import type { ConnectionRow } from '../model/client-list.ts'
 import { showBytes, showSeconds } from '../model/format.ts'
 import { numberOf } from '../model/reply.ts'
 import { useResource } from '../model/resource.ts'
 import { useSession } from '../model/session.ts'
 import { ActionButton } from './action-button.tsx'
+import { killConnections, signOutUsers } from './connection-questions.tsx'
 import type { Column } from './table/data-table.tsx'
 import { RoleLinks, UserLink } from './links.tsx'
 

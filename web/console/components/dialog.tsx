@@ -3,6 +3,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks'
 import { rememberFocus } from '../model/focus.ts'
 import { answerConfirmation, confirmation } from '../model/messages.ts'
 import { CommandList } from './commands.tsx'
+import { OutageNote } from './problem.tsx'
 
 /** Modal dialog, open while it is rendered. The browser traps the focus, Escape closes it, and the focus returns to where it was. */
 export function Dialog(props: {
@@ -12,6 +13,9 @@ export function Dialog(props: {
   readonly onClose: () => void
 }) {
   const element = useRef<HTMLDialogElement>(null)
+  const wasOnBackdrop = useRef(false)
+  // An event on the element itself is on the backdrop.
+  const isOnBackdrop = (event: Event): boolean => event.target === element.current
   useLayoutEffect(() => {
     const dialog = element.current
     if (!dialog) return undefined
@@ -33,9 +37,11 @@ export function Dialog(props: {
         event.preventDefault()
         props.onClose()
       }}
+      // A drag across the dialog's edge, as in selecting text, also ends with a click there.
+      onPointerDown={(event) => (wasOnBackdrop.current = isOnBackdrop(event))}
+      onPointerUp={(event) => (wasOnBackdrop.current &&= isOnBackdrop(event))}
       onClick={(event) => {
-        // A click on the element itself is a click on the backdrop.
-        if (event.target === element.current) props.onClose()
+        if (wasOnBackdrop.current && isOnBackdrop(event)) props.onClose()
       }}
     >
       <div class="dialog-body">
@@ -45,6 +51,7 @@ export function Dialog(props: {
             ✕
           </button>
         </div>
+        <OutageNote />
         {props.children}
       </div>
     </dialog>

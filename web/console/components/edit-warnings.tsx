@@ -1,9 +1,17 @@
-import { useLayoutEffect, useRef } from 'preact/hooks'
+import { useLayoutEffect, useRef, useState, type Dispatch, type StateUpdater } from 'preact/hooks'
+import { useSession } from '../model/session.ts'
 
 /** The user or directive that was edited last, and the server's warnings. */
 export interface Edit {
   readonly name: string
   readonly warnings: readonly string[]
+}
+
+/** The last edit of a view. A reconnect forgets it, since a restart may have undone it. */
+export function useEdit(): readonly [Edit | undefined, Dispatch<StateUpdater<Edit | undefined>>] {
+  const [edit, setEdit] = useState<Edit>()
+  useLayoutEffect(() => setEdit(undefined), [useSession().logins.value])
+  return [edit, setEdit]
 }
 
 /** The warnings about an edit. Unlike a notice, they stay until they are dismissed. */
@@ -27,7 +35,7 @@ export function EditWarnings(props: {
       </p>
       <ul>
         {edit.warnings.map((warning) => (
-          <li key={warning}>{warning}.</li>
+          <li key={warning}>{warning.endsWith('.') ? warning : `${warning}.`}</li>
         ))}
       </ul>
     </div>

@@ -1,9 +1,10 @@
-import { useState } from 'preact/hooks'
+import { useLayoutEffect } from 'preact/hooks'
 import { isSubscribed } from '../../../shared/protocol/subscriptions.ts'
 import { parseExplanation, sendExplain, type Explanation } from '../model/access/explanation.ts'
 import { CHANNEL_COMMANDS } from '../model/access/grants.ts'
+import type { CommandSource } from '../model/command-log.ts'
 import type { Command } from '../model/commands.ts'
-import { useAction } from '../model/resource.ts'
+import { useInquiry } from '../model/resource.ts'
 import { useSession, type Session } from '../model/session.ts'
 import { EffectivePermissions } from './access/effective.tsx'
 import { ActionButton } from './action-button.tsx'
@@ -102,33 +103,29 @@ function Alternatives({ explanation }: { readonly explanation: Explanation }) {
 export function ChannelMatrix({ subject }: { readonly subject: Command }) {
   const session = useSession()
   const [channel, setChannel] = useDraft('why channel', '')
-  const [answers, setAnswers] = useState<readonly Explanation[]>([])
-  const [note, setNote] = useState('')
-  const { error, run } = useAction()
-  const ask = async (): Promise<void> => {
-    const questions = CHANNEL_COMMANDS.map((command): Command => [
-      ...subject,
-      command,
-      channel,
-      ...(command.endsWith('publish') ? ['payload'] : []),
-    ])
-    const answered = await run(async () => {
-      const replies = await Promise.all(questions.map((question) => sendExplain(session, question)))
-      const verdicts = replies.map((reply) => parseExplanation(reply))
-      const maySubscribe = verdicts[CHANNEL_COMMANDS.indexOf('subscribe')]?.allowed
-      setNote(maySubscribe ? await subscriptionNote(session, subject, channel) : '')
-      setAnswers(verdicts)
+  const { value, error, ask } = useInquiry(async (name: string, source) => {
+    const replies = CHANNEL_COMMANDS.map((command) => {
+      const payload = command.endsWith('publish') ? ['payload'] : []
+      return sendExplain(session, [...subject, command, name, ...payload], source)
     })
-    if (!answered) setAnswers([])
-  }
+    const answers = (await Promise.all(replies)).map((reply) => parseExplanation(reply))
+    const maySubscribe = answers[CHANNEL_COMMANDS.indexOf('subscribe')]?.allowed
+    return {
+      answers,
+      note: maySubscribe ? await subscriptionNote(session, subject, name, source) : '',
+    }
+  })
+  useLayoutEffect(() => ask(undefined), [channel])
+  const { answers = [], note = '' } = value ?? {}
   return (
     <section class="card">
       <h2>Check channel permissions</h2>
-      <Form class="fields" onSubmit={() => void ask()}>
+      <Form class="fields" onSubmit={() => ask(channel)}>
         <TextField
           label="Channel or pattern"
           value={channel}
           required
+          isName
           wide
           placeholder="news:sport"
           onInput={setChannel}
@@ -171,9 +168,10 @@ async function subscriptionNote(
   { fleet }: Session,
   [, , kind, id]: Command,
   channel: string,
+  source: CommandSource,
 ): Promise<string> {
   if (kind !== 'CLIENT' || id === undefined) return ''
-  const reply = await fleet.find(['RESPCAST', 'SUBSCRIPTIONS', id]).catch(() => undefined)
+  const reply = await fleet.find(['RESPCAST', 'SUBSCRIPTIONS', id], source).catch(() => undefined)
   if (reply === undefined) return ''
   const state = isSubscribed(reply, channel) ? 'and is' : 'but is not'
   return `This session can subscribe to the channel ${channel}, ${state} subscribed to it.`

@@ -39,6 +39,8 @@ export function TextField(props: {
   readonly value: string
   readonly wide?: boolean
   readonly required?: boolean
+  /** The value is an exact name, in which a pasted space would go unnoticed. */
+  readonly isName?: boolean
   readonly placeholder?: string
   readonly onInput: (value: string) => void
 }) {
@@ -53,6 +55,11 @@ export function TextField(props: {
         spellcheck={false}
         onInput={(event) => props.onInput(event.currentTarget.value)}
       />
+      {props.isName && props.value !== props.value.trim() && (
+        <small class="warn" role="status" data-testid="space-warning">
+          This begins or ends with a space, which counts.
+        </small>
+      )}
     </Field>
   )
 }

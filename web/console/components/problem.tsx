@@ -1,37 +1,26 @@
-import { messageOf } from '../model/messages.ts'
-import { RespcastError } from '../../client/index.ts'
-import { ShapeError } from '../model/reply.ts'
-import { DeniedError } from '../model/access/permissions.ts'
+import { showTime } from '../model/format.ts'
+import { explain } from '../model/errors.ts'
+import { useSession } from '../model/session.ts'
 
-/** Message about an error, with a hint. Shows nothing without an error. */
+/** Message about an error. Shows nothing without an error. */
 export function Problem({ error }: { readonly error: unknown }) {
   if (error === undefined) return null
-  const [title, hint] = explain(error)
-  const detail = messageOf(error)
+  const [title, detail] = explain(error)
   return (
     <div class="problem" role="alert" data-testid="problem">
-      <strong>{title}</strong> {hint}
-      {detail !== '' && <code>{detail}</code>}
+      <strong>{title}</strong> {detail}
     </div>
   )
 }
 
-function explain(error: unknown): readonly [title: string, hint: string] {
-  if (error instanceof ShapeError) {
-    return ['Unexpected reply.', 'The console and the server may be running different versions.']
-  }
-  if (error instanceof DeniedError) return ['Permission denied.', '']
-  if (!(error instanceof RespcastError)) return ['Operation failed.', '']
-  if (error.code === 'ERR_NOT_ONLINE' || error.code === 'ERR_LOST') {
-    return ['Not connected.', 'The console reconnects automatically.']
-  }
-  if (error.prefix === 'NOPERM') {
-    return ['Permission denied.', 'Your ACL user is not allowed to run this command.']
-  }
-  if (error.prefix === 'NOREPLICAS') {
-    return ['Not confirmed by all gateways.', 'See the reply for where the change was applied.']
-  }
-  if (error.prefix === 'TRYAGAIN')
-    return ['Temporarily unavailable.', 'See the reply for whether anything changed.']
-  return ['Command rejected.', '']
+/** Says how old the page's data is while the server cannot be asked. */
+export function OutageNote() {
+  const outage = useSession().outage.value
+  if (!outage) return null
+  return (
+    <div class="problem outage" role="alert" data-testid="outage">
+      <strong>Out of date.</strong> {outage.cause}, so this is the state at{' '}
+      {showTime(outage.sinceMs)} or earlier. It updates when the server is back.
+    </div>
+  )
 }

@@ -1,6 +1,7 @@
 import type { ComponentChildren } from 'preact'
 import { Choice, Field, Form } from './fields.tsx'
 import { Problem } from './problem.tsx'
+import { ActionError, messageOf } from '../model/errors.ts'
 import { parseHex, plural, showTime } from '../model/format.ts'
 import { numberOf } from '../model/reply.ts'
 import { useSession } from '../model/session.ts'
@@ -46,9 +47,9 @@ export function PublishForm(props: {
   const publish = (): Promise<boolean> =>
     run(async () => {
       // Only checked: it is sent as typed.
-      if (encoding === 'json') JSON.parse(payload)
+      if (encoding === 'json') checkJson(payload)
       const bytes = encoding === 'hex' ? parseHex(payload) : payload
-      if (bytes === undefined) throw new Error('Invalid hex: expected pairs of hex digits')
+      if (bytes === undefined) throw new ActionError('Invalid hex: expected pairs of hex digits.')
       const receivers = numberOf(await session.send([command, channel, bytes])) ?? 0
       const id = (sent[0]?.id ?? 0) + 1
       const kind = command === 'SPUBLISH' ? 'shard' : 'channel'
@@ -86,4 +87,12 @@ export function PublishForm(props: {
       </div>
     </Form>
   )
+}
+
+function checkJson(payload: string): void {
+  try {
+    JSON.parse(payload)
+  } catch (error) {
+    throw new ActionError(`The message is not valid JSON. ${messageOf(error)}`)
+  }
 }

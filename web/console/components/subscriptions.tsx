@@ -2,7 +2,7 @@ import { byteString } from '../../../shared/base/bytes.ts'
 import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import type { SubscriptionKind } from '../../client/index.ts'
 import { bytesOf, pairsOf, recordOf, textOf } from '../model/reply.ts'
-import { useResource } from '../model/resource.ts'
+import { useResource, USUAL_REFRESH_MS } from '../model/resource.ts'
 import { useSession } from '../model/session.ts'
 import { ChannelLink, UserLink } from './links.tsx'
 import { Problem } from './problem.tsx'
@@ -30,7 +30,7 @@ export function Subscriptions(props: {
   readonly refreshMs?: number
 }) {
   const { fleet } = useSession()
-  const { id, user, refreshMs } = props
+  const { id, user, refreshMs = USUAL_REFRESH_MS } = props
   const held = useResource(
     async (source) => readHeld(await fleet.find(['RESPCAST', 'SUBSCRIPTIONS', id], source)),
     id,

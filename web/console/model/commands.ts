@@ -1,6 +1,6 @@
 import { parseId, showId } from '../../../shared/base/id.ts'
 import type { CommandArgument } from '../../../shared/protocol/resp/command.ts'
-import { labelOf } from './reply.ts'
+import { headOf, labelOf } from './reply.ts'
 
 /** A command: its name first. */
 export type Command = readonly [name: string, ...args: CommandArgument[]]
@@ -51,7 +51,7 @@ function showWord(
   if (secret !== undefined) return secret
   const id = TAKES_ID.test(words.slice(0, at).join(' ')) ? parseId(word) : undefined
   if (id !== undefined) return showId(id)
-  const short = word.length > maxLength ? `${word.slice(0, maxLength)}...` : word
+  const short = word.length > maxLength ? `${headOf(word, maxLength)}...` : word
   if (short !== '' && !/[\s"'\\\p{Cc}]/u.test(short)) return short
   const escaped = short
     .replaceAll(/["\\]/g, String.raw`\$&`)

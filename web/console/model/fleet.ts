@@ -5,6 +5,7 @@ import { aclName, DeniedError, type Permissions } from './access/permissions.ts'
 import { mainError, readFleetReply, type Answer } from './answers.ts'
 import type { CommandSource } from './command-log.ts'
 import type { Command } from './commands.ts'
+import { ActionError } from './errors.ts'
 import type { Gateway } from './monitor/gateways.ts'
 
 type Send = (command: Command, source: CommandSource) => Promise<RespValue>
@@ -70,7 +71,7 @@ export class Fleet {
   /** Runs a command about one connection on whichever gateway has it. The others return an error. */
   async find(command: Command, source: CommandSource = 'user'): Promise<RespValue> {
     const [answer] = await this.#ask(command, source, 0, false)
-    if (answer === undefined) throw new Error('No gateway responded.')
+    if (answer === undefined) throw new ActionError('No gateway responded.')
     return answer.reply
   }
 

@@ -1,11 +1,7 @@
 import { signal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import type { Command } from './commands.ts'
-
-/** Message of something that was thrown. */
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
-}
+import { errorText } from './errors.ts'
 
 /** Message about something that was done. */
 interface Notice {
@@ -25,13 +21,13 @@ export async function announceOutcome(work: () => Promise<string>): Promise<void
   try {
     announce(await work())
   } catch (error) {
-    announceFailure(messageOf(error))
+    announceFailure(errorText(error))
   }
 }
 
-/** Announces that something was done. */
-export function announce(text: string): void {
-  show({ text, failed: false })
+/** Announces that something was done. With a caveat, the notice stays until it is dismissed. */
+export function announce(text: string, caveat = ''): void {
+  show({ text: `${text} ${caveat}`.trimEnd(), failed: caveat !== '' })
 }
 
 /** Announces that something was not done, and why. */

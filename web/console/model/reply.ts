@@ -6,11 +6,27 @@ import { escapeInvisible, hasInvisible, hexEscape } from '../../../shared/base/w
 
 export * from '../../../shared/protocol/resp/shape.ts'
 
-/** A name for display: as text if it is UTF-8 and all of it shows, else with `\xNN` for what is not printable ASCII. */
+/** A name for display: as text if it is UTF-8 and all of it shows, else with `\xNN` for what is not printable ASCII. A space at either end does not show. */
 export function labelOf(name: Uint8Array): string {
   const text = strictText(name)
-  if (text !== undefined && !hasInvisible(text)) return text
-  return byteString(name).replaceAll(/[^\x20-\x7e]/g, hexEscape)
+  const label =
+    text !== undefined && !hasInvisible(text)
+      ? text
+      : byteString(name).replaceAll(/[^\x20-\x7e]/g, hexEscape)
+  return label.replaceAll(/^ | $/g, hexEscape)
+}
+
+/** Drops a UTF-8 character that truncation may have split, which would turn the whole text into hex. @param length Before truncation. */
+export function wholeCharacters(head: Uint8Array, length: number): Uint8Array {
+  if (length === head.length) return head
+  const last = head.findLastIndex((byte) => (byte & 0xc0) !== 0x80)
+  const isMultiByte = last >= head.length - 3 && (head[last] ?? 0) >= 0xc0
+  return isMultiByte ? head.subarray(0, last) : head
+}
+
+/** The start of a text, without half of a surrogate pair at its end. */
+export function headOf(text: string, length: number): string {
+  return text.slice(0, length).replace(/[\ud800-\udbff]$/, '')
 }
 
 /** Maximum length of a reply as text. Characters. */
@@ -50,7 +66,7 @@ class BoundedText {
 function write(output: BoundedText, value: RespValue, indent: string): void {
   if (value === null) output.add('(nil)')
   else if (value instanceof Uint8Array)
-    output.add(`"${labelOf(value.subarray(0, MAX_CHARACTERS + 1))}"`)
+    output.add(`"${labelOf(wholeCharacters(value.subarray(0, 4 * MAX_CHARACTERS), value.length))}"`)
   else if (typeof value === 'number' || typeof value === 'bigint') output.add(`(integer) ${value}`)
   else if (typeof value === 'boolean') output.add(value ? '(true)' : '(false)')
   else if (typeof value === 'string') output.add(value)

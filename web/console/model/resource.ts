@@ -1,14 +1,19 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type { CommandSource } from './command-log.ts'
+import { isDisconnect } from './errors.ts'
+import { useSession } from './session.ts'
 
 /** A reload waits at least this many times as long as the last load took, so that lists do not fill a slow link. */
 const REST_FACTOR = 3
 
+/** The interval of a view that has no reason for another. Milliseconds. */
+export const USUAL_REFRESH_MS = 5_000
+
 /** A value that is loaded from the server, and can be reloaded. */
 export interface Resource<Value> {
-  /** The value loaded last; undefined before that. */
+  /** Undefined before the first load, and after a failed one. It stays during an outage, which the shell marks. */
   readonly value: Value | undefined
-  /** Error of the last attempt; undefined if it succeeded. */
+  /** Error of the last attempt, unless the connection was down. */
   readonly error: unknown
   readonly loading: boolean
   /** Loads again now. */
@@ -16,8 +21,8 @@ export interface Resource<Value> {
 }
 
 /**
- * Loads a value when the view is shown, when `key` changes, on request, and at an interval while the page is visible.
- * Answers of an earlier key are dropped.
+ * Loads a value when the view is shown, when `key` changes, after a reconnect, on request, and at an interval while the page is
+ * visible. Answers of an earlier key are dropped.
  *
  * @param everyMs Interval, counted from the answer; undefined for none.
  */
@@ -27,9 +32,10 @@ export function useResource<Value>(
   everyMs?: number,
 ): Resource<Value> {
   const [value, setValue] = useState<{ key: string; value: Value }>()
-  const [error, setError] = useState<unknown>()
+  const [error, setError] = useState<{ key: string; failure: unknown }>()
   const [loading, setLoading] = useState(true)
   const [asked, setAsked] = useState(0)
+  const logins = useSession().logins.value
   const latest = useRef(load)
   latest.current = load
 
@@ -47,7 +53,11 @@ export function useResource<Value>(
         setError(undefined)
       } catch (failure) {
         if (!current) return
-        setError(failure)
+        const isDown = isDisconnect(failure)
+        setError(isDown ? undefined : { key, failure })
+        // The next login loads it.
+        if (isDown) return
+        setValue(undefined)
       }
       setLoading(false)
       again(performance.now() - startedMs)
@@ -61,21 +71,46 @@ export function useResource<Value>(
       current = false
       clearTimeout(timer)
     }
-  }, [key, asked, everyMs])
+  }, [key, asked, everyMs, logins])
 
   return {
     value: value?.key === key ? value.value : undefined,
-    error,
+    error: error?.key === key ? error.failure : undefined,
     loading,
     refresh: () => setAsked((times) => times + 1),
   }
 }
 
-/** Runs actions of the operator, and keeps the error of the last one for its message. */
+/** A {@link Resource} that loads only once it has been asked. */
+interface Inquiry<Question, Value> extends Resource<Value | undefined> {
+  readonly question: Question | undefined
+  /** Undefined withdraws the question, and its answer. */
+  readonly ask: (question: Question | undefined) => void
+}
+
+/** Answers a question from a form, and keeps the answer current for as long as it is shown. */
+export function useInquiry<Question, Value>(
+  load: (question: Question, source: CommandSource) => Promise<Value>,
+): Inquiry<Question, Value> {
+  const [{ question, count }, setAsked] = useState<{ question?: Question; count: number }>({
+    count: 0,
+  })
+  const resource = useResource(
+    async (source) => (question === undefined ? undefined : load(question, source)),
+    String(count),
+    question === undefined ? undefined : USUAL_REFRESH_MS,
+  )
+  const ask = (next: Question | undefined): void =>
+    setAsked((old) => ({ ...(next !== undefined && { question: next }), count: old.count + 1 }))
+  return { ...resource, question, ask }
+}
+
+/** Runs actions of the operator one at a time, and keeps the error of the last one for its message. */
 interface Action {
   /** Undefined while nothing failed. */
   readonly error: unknown
-  /** @returns False if the work threw. */
+  readonly isRunning: boolean
+  /** @returns False if the work threw, or was dropped because earlier work is still running. */
   readonly run: (work: () => Promise<void>) => Promise<boolean>
   readonly clear: () => void
 }
@@ -83,8 +118,13 @@ interface Action {
 /** An {@link Action} of a view. */
 export function useAction(): Action {
   const [error, setError] = useState<unknown>()
+  const [isRunning, setIsRunning] = useState(false)
+  // State would change only with the next render.
+  const lock = useRef(false)
   const clear = (): void => setError(undefined)
   const run = async (work: () => Promise<void>): Promise<boolean> => {
+    if (lock.current) return false
+    setIsRunning((lock.current = true))
     clear()
     try {
       await work()
@@ -92,7 +132,9 @@ export function useAction(): Action {
     } catch (failure) {
       setError(failure)
       return false
+    } finally {
+      setIsRunning((lock.current = false))
     }
   }
-  return { error, run, clear }
+  return { error, isRunning, run, clear }
 }

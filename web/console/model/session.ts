@@ -1,10 +1,10 @@
-import { signal } from '@preact/signals'
+import { computed, signal } from '@preact/signals'
 import type { ReadonlySignal } from '@preact/signals'
 import { createContext } from 'preact'
 import { useContext } from 'preact/hooks'
 import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { connectByPassword, type PasswordClient } from '../../client/password-client.ts'
-import { RespcastError } from '../../client/index.ts'
+import { ConnectionError, RespcastError } from '../../client/index.ts'
 import type { ConnectionState } from '../../client/index.ts'
 import { aclName, DeniedError, Permissions, readDenied } from './access/permissions.ts'
 import { CommandLog } from './command-log.ts'
@@ -12,9 +12,10 @@ import type { CommandSource } from './command-log.ts'
 import { commandText, hiddenReply } from './commands.ts'
 import type { Command } from './commands.ts'
 import { Fleet } from './fleet.ts'
+import { fetchJson } from './http.ts'
 import { GatewayWatch, readGateways } from './monitor/gateways.ts'
 import type { WatchedGateway } from './monitor/gateways.ts'
-import { messageOf } from './messages.ts'
+import { ActionError, causeText, messageOf } from './errors.ts'
 import { replyText } from './reply.ts'
 import { History } from './monitor/history.ts'
 import { Sampler } from './monitor/sampler.ts'
@@ -25,6 +26,9 @@ import type { SavedLogin } from './ticket.ts'
 /** Time limit of a reply: the server drops replies over `ws-max-message-out`. Milliseconds. */
 const REPLY_TIMEOUT_MS = 20_000
 
+/** After this time without any reply, the views are marked as out of date. Milliseconds. */
+const SILENCE_MS = 5_000
+
 /** Interval at which the user's permissions are loaded again. Milliseconds. */
 const PERMISSIONS_MS = 15_000
 
@@ -33,11 +37,6 @@ type Credentials = { readonly user: string; readonly password: string } | SavedL
 
 /** Shown when the server rejects the saved ticket. */
 export const SESSION_EXPIRED = 'Your session has expired. Log in again.'
-
-/** A failed login; `message` is for display. */
-class LoginError extends Error {
-  override readonly name = 'LoginError'
-}
 
 /**
  * The session of an operator: one connection, and everything that depends on it. Every command of the page goes through
@@ -55,6 +54,17 @@ export class Session {
   readonly permissions: Permissions
   /** Contents of forms, see `useDraft`. */
   readonly drafts = new Map<string, unknown>()
+  /** Counts the logins of the connection. The server may have restarted between two. */
+  readonly logins = signal(0)
+  /** Set while the server is unreachable or silent: the cause, and the time of its last reply. */
+  readonly outage = computed(() => {
+    const isOnline = this.#state.value.status === 'online'
+    if (isOnline && !this.#isSilent.value) return undefined
+    const cause = isOnline ? 'The server is not responding' : 'The console is not connected'
+    return { cause, sinceMs: this.#repliedAtMs }
+  })
+  readonly #isSilent = signal(false)
+  #repliedAtMs = Date.now()
   readonly #permissionsTimer = setInterval(() => void this.loadPermissions(), PERMISSIONS_MS)
   readonly #gateways = new GatewayWatch()
   readonly #state = signal<ConnectionState>({ status: 'connecting' })
@@ -75,6 +85,9 @@ export class Session {
       if (state.status === 'connecting') this.#noteLogin()
       if (state.status !== 'online') this.history.clear()
       this.#state.value = state
+      if (state.status !== 'online') return
+      this.#noteReply()
+      if (this.logins.value++ > 0) void this.loadPermissions()
     })
     // Without a listener they would be uncaught errors. Each caller gets its own anyway.
     this.client.on('error', () => undefined)
@@ -88,6 +101,12 @@ export class Session {
   get isExpired(): boolean {
     const state = this.#state.value
     return this.#hasTicketOnly && state.status === 'denied' && state.cause.name === 'wrong-password'
+  }
+
+  /** The server's time at the last sample, or the browser's without one. It is for display, never for a cutoff. */
+  get nowMs(): number {
+    const microseconds = this.sampler.fields.value.get('server_time_usec')
+    return microseconds === undefined ? Date.now() : Number(microseconds) / 1000
   }
 
   get hasEnded(): boolean {
@@ -168,9 +187,19 @@ export class Session {
     let timer: ReturnType<typeof setTimeout> | undefined
     const late = new Promise<never>((_resolve, reject) => {
       timer = setTimeout(() => {
-        reject(new Error(`No reply from the server within ${REPLY_TIMEOUT_MS / 1000} s`))
+        const text = `No reply from the server within ${REPLY_TIMEOUT_MS / 1000} s`
+        reject(new ConnectionError('ERR_TIMEOUT', text))
       }, REPLY_TIMEOUT_MS)
     })
+    const repliedAtMs = this.#repliedAtMs
+    const silence = setTimeout(() => {
+      if (this.#repliedAtMs === repliedAtMs) this.#isSilent.value = true
+    }, SILENCE_MS)
+    const noteOutcome = (error?: unknown): void => {
+      clearTimeout(silence)
+      if (!(error instanceof ConnectionError)) this.#noteReply()
+    }
+    void reply.then(() => noteOutcome(), noteOutcome)
     try {
       const value = await Promise.race([reply, late])
       end('ok', placeholder ?? replyText(value))
@@ -181,6 +210,11 @@ export class Session {
     } finally {
       clearTimeout(timer)
     }
+  }
+
+  #noteReply(): void {
+    this.#repliedAtMs = Date.now()
+    this.#isSilent.value = false
   }
 
   #noteLogin(): void {
@@ -197,14 +231,14 @@ export class Session {
 /**
  * Logs in.
  *
- * @throws {LoginError} The password is wrong, or the server cannot be reached; the session is closed then.
+ * @throws {ActionError} The password is wrong, or the server cannot be reached; the session is closed then.
  */
 export async function logIn(url: string, credentials: Credentials): Promise<Session> {
   const session = new Session(url, credentials)
   const failure = await new Promise<string | undefined>((resolve) => {
     session.client.on('state', (state) => {
       if (state.status === 'online') resolve(undefined)
-      else if ('cause' in state) resolve(refusalText(state.cause.name, state.cause.text))
+      else if ('cause' in state) resolve(causeText(state.cause))
     })
   })
   if (failure === undefined) {
@@ -220,13 +254,7 @@ export async function logIn(url: string, credentials: Credentials): Promise<Sess
   }
   const message = session.isExpired ? SESSION_EXPIRED : failure
   session.end()
-  throw new LoginError(message)
-}
-
-function refusalText(name: string, text: string): string {
-  if (name === 'wrong-password') return 'Invalid username or password, or the user is disabled.'
-  if (text !== '') return text
-  return name === 'lost' ? 'Cannot reach the server.' : `Connection closed: ${name}`
+  throw new ActionError(message)
 }
 
 /** The session, for all views. */
@@ -262,9 +290,9 @@ interface ServerFacts {
   readonly problems: readonly string[]
 }
 
-/** Loads `console.json`. @throws {Error} If there is no readable answer. */
+/** Loads `console.json`. @throws {ActionError} If there is no readable answer. */
 export async function loadServerFacts(): Promise<ServerFacts> {
-  const response = await fetch('./console.json')
-  if (!response.ok) throw new Error(`Failed to load console.json: HTTP ${response.status}`)
-  return (await response.json()) as ServerFacts
+  const { isOk, body } = await fetchJson('./console.json')
+  if (!isOk) throw new ActionError('The server has rejected a request of the console.')
+  return body as ServerFacts
 }

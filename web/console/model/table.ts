@@ -79,3 +79,10 @@ export function matchesFilter(filter: string, texts: readonly string[]): boolean
   const text = texts.join('\n').toLowerCase()
   return words.every((word) => text.includes(word))
 }
+
+/** Ranks a row for a search: 0 if that is its name or the last part of it, as `42` of `jwt:42`; 1 if the name contains it; else 2. */
+export function rankOf(filter: string, name: string): number {
+  const [wanted, text] = [filter.trim().toLowerCase(), name.toLowerCase()]
+  if (text === wanted || text.endsWith(`:${wanted}`)) return 0
+  return text.includes(wanted) ? 1 : 2
+}

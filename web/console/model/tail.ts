@@ -1,11 +1,11 @@
-import { messageOf } from './messages.ts'
 import { computed, signal, type Signal } from '@preact/signals'
 import type { Message, Subscription, SubscriptionKind } from '../../client/index.ts'
 import type { PasswordClient } from '../../client/password-client.ts'
 import type { CommandLog } from './command-log.ts'
 import { commandText } from './commands.ts'
+import { errorText, messageOf } from './errors.ts'
 import { hexText } from './format.ts'
-import { labelOf, strictText } from './reply.ts'
+import { labelOf, strictText, wholeCharacters } from './reply.ts'
 
 /** Number of messages that are kept. */
 export const MAX_MESSAGES = 200
@@ -108,8 +108,8 @@ export class Tail {
     subscription.ready.then(
       () => end('ok', 'subscribed'),
       (error: unknown) => {
-        const problem = messageOf(error)
-        end('error', problem)
+        const problem = errorText(error)
+        end('error', messageOf(error))
         if (this.#subscription === subscription) {
           this.view.value = { ...this.view.value, status: 'refused', problem }
         }
@@ -118,7 +118,8 @@ export class Tail {
     subscription.addEventListener('status', ({ detail }) => {
       if (this.#subscription !== subscription || detail === 'ended') return
       const status = detail === 'denied' ? 'refused' : detail
-      this.view.value = { ...this.view.value, status }
+      const problem = this.view.value.problem || 'Your user may not subscribe to this name.'
+      this.view.value = { ...this.view.value, status, problem: detail === 'denied' ? problem : '' }
     })
   }
 
@@ -178,7 +179,7 @@ export class Tail {
       channel: message.channelBytes.slice(),
       kind,
       // A copy: the rest of a long payload need not be kept.
-      payload: message.payload.slice(0, MAX_KEPT_BYTES),
+      payload: wholeCharacters(message.payload.slice(0, MAX_KEPT_BYTES), message.payload.length),
       bytes: message.payload.length,
     })
     if (this.#messages.length > MAX_MESSAGES) this.#messages.shift()

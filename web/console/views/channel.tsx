@@ -83,6 +83,10 @@ export function ChannelView() {
   useEffect(() => () => tail.stop(), [])
   const isOn = tail.isOn.value
   const measured = value?.isSampled ? 'sampled' : 'in the last 2 s'
+  const listeningText =
+    tail.view.value.status === 'live'
+      ? 'Listening for new messages. The console counts as a subscriber, but not as a member.'
+      : 'Subscribing ...'
   const idleText = isBusy ? 'Traffic is heavy: press Listen to see messages.' : 'Not listening.'
 
   return (
@@ -116,6 +120,12 @@ export function ChannelView() {
           />
         )}
       </ViewHeader>
+      {text !== undefined && text !== text.trim() && (
+        <p class="caution" data-testid="space-warning">
+          This name begins or ends with a space, so it is not{' '}
+          <ChannelLink name={text.trim()} kind={kind} />.
+        </p>
+      )}
       <FleetBar />
       <Tiles
         tiles={[
@@ -173,9 +183,7 @@ export function ChannelView() {
             />
           )}
           <p class="quiet" role="status" data-testid="tail-status">
-            {isOn
-              ? 'Listening for new messages. The console counts as a subscriber, but not as a member.'
-              : (whyNot(subscribe) ?? (tail.view.value.problem || idleText))}
+            {isOn ? listeningText : (whyNot(subscribe) ?? (tail.view.value.problem || idleText))}
           </p>
           <Feed tail={tail} />
         </div>

@@ -96,6 +96,7 @@ export function ChannelsView() {
         resource={resource}
         filterLabel="Filter by name"
         textsOf={({ label }) => [label]}
+        nameOf={({ label }) => label}
         choice={
           <Choice
             label="Type"
@@ -141,6 +142,7 @@ function OpenByName({ kind }: { readonly kind: SubscriptionKind }) {
         label="Open by name, even without subscribers"
         wide
         required
+        isName
         value={name}
         onInput={setName}
       />

@@ -1,6 +1,6 @@
-import { useCallback, useState } from 'preact/hooks'
+import { useCallback, useEffect, useState } from 'preact/hooks'
 import { CommandList } from '../components/commands.tsx'
-import { EditWarnings, type Edit } from '../components/edit-warnings.tsx'
+import { EditWarnings, useEdit, type Edit } from '../components/edit-warnings.tsx'
 import { useIsOneOfSeveral } from '../components/gateways.tsx'
 import type { Column } from '../components/table/data-table.tsx'
 import { Dialog } from '../components/dialog.tsx'
@@ -10,23 +10,22 @@ import { Problem } from '../components/problem.tsx'
 import { RefreshButton, ViewHeader } from '../components/view-header.tsx'
 import { sendEdit } from '../model/access/admin-commands.ts'
 import type { Command } from '../model/commands.ts'
+import {
+  isUnsaved,
+  loadConfiguration,
+  showValue,
+  type ConfigurationRow,
+} from '../model/configuration.ts'
 import { DIRECTIVES, isEditable, isIgnored } from '../model/directives.ts'
 import { plural } from '../model/format.ts'
 import { announce, announceOutcome, confirm } from '../model/messages.ts'
-import { fieldsOf, pairsOf, recordOf, textOf } from '../model/reply.ts'
-import { useAction, useResource } from '../model/resource.ts'
+import { pairsOf, textOf } from '../model/reply.ts'
+import { useAction, useResource, USUAL_REFRESH_MS } from '../model/resource.ts'
 import { go, route } from '../model/route.ts'
 import { useSession } from '../model/session.ts'
-import { ActionButton, DeniedNote } from '../components/action-button.tsx'
+import { ActionButton, DeniedNote, UnavailableNote } from '../components/action-button.tsx'
 import { useDraft } from '../model/draft.ts'
-
-/** A directive with its value. */
-interface ConfigurationRow {
-  readonly name: string
-  readonly value: string
-  /** Present if the value is not the default: the default, and where the value was set. */
-  readonly change: { readonly initial: string; readonly source: string } | undefined
-}
+import { WriteButton } from './write-configuration.tsx'
 
 const COLUMNS: readonly Column<ConfigurationRow>[] = [
   {
@@ -54,6 +53,22 @@ const COLUMNS: readonly Column<ConfigurationRow>[] = [
         {row.change && <small>default: {row.change.initial || '(empty)'}</small>}
       </span>
     ),
+  },
+  {
+    key: 'restart',
+    title: 'After a restart',
+    width: 'minmax(7rem, 1.2fr)',
+    narrow: true,
+    value: (row) => Number(!isUnsaved(row)),
+    cell: ({ restart }) =>
+      restart?.lasts === false ? (
+        <span class="warn restart" title={`${restart.value} (${restart.source})`}>
+          becomes {showValue(restart.value)}
+          <small>{restart.source}</small>
+        </span>
+      ) : (
+        <span class="quiet">{restart ? 'stays' : '–'}</span>
+      ),
   },
   {
     key: 'change',
@@ -85,26 +100,15 @@ type Scope = (typeof SCOPES)[number][0]
 /** All directives with their values; live ones can be changed. */
 export function ConfigurationView() {
   const session = useSession()
-  const [edit, setEdit] = useState<Edit>()
-  const resource = useResource(async (source) => {
-    const [values, changed] = await Promise.all([
-      session.send(['CONFIG', 'GET', '*'], source),
-      // The values are of use without it; the header says if it is not permitted.
-      session.send(['RESPCAST', 'CHANGED'], source).then(recordOf, () => undefined),
-    ])
-    const rows = pairsOf(values).map(([key, value]): ConfigurationRow => {
-      const entry = changed?.get(textOf(key))
-      const text = entry === undefined ? undefined : fieldsOf(entry)
-      return {
-        name: textOf(key),
-        value: textOf(value),
-        change: text && { initial: text('default'), source: text('source') },
-      }
-    })
-    return rows.sort(
-      (a, b) => Number(!a.change) - Number(!b.change) || a.name.localeCompare(b.name),
-    )
-  })
+  const [edit, setEdit] = useEdit()
+  const loaded = useResource((source) => loadConfiguration(session, source), '', USUAL_REFRESH_MS)
+  const resource = { ...loaded, value: loaded.value?.rows }
+  const isEditUnsaved = resource.value?.some((row) => row.name === edit?.name && isUnsaved(row))
+  // The warnings end when the value is saved or reverted, here or elsewhere.
+  useEffect(() => {
+    if (!isEditUnsaved) return undefined
+    return () => setEdit((shown) => (shown === edit ? undefined : shown))
+  }, [edit, isEditUnsaved])
   const [scope, setScope] = useState<Scope>('effective')
   const isInScope = useCallback(
     (row: ConfigurationRow) => isIgnored(row.name) === (scope === 'ignored'),
@@ -115,12 +119,13 @@ export function ConfigurationView() {
   const changedElsewhere = changed.length - changedCount
   const name = route.value.parameters.get('name')
   const edited = resource.value?.find((row) => row.name === name)
-  const run = async (subcommand: 'REWRITE' | 'RESETSTAT', title: string): Promise<void> => {
-    const command = ['CONFIG', subcommand] as const
-    if (!(await confirm({ title, commands: [command], action: 'Continue' }))) return
+  const resetCounters = async (): Promise<void> => {
+    const command = ['CONFIG', 'RESETSTAT'] as const
+    const title = 'Reset the INFO counters?'
+    if (!(await confirm({ title, commands: [command], action: 'Reset' }))) return
     await announceOutcome(async () => {
       await session.send(command)
-      return `CONFIG ${subcommand} done`
+      return 'The counters of this server are reset.'
     })
   }
   return (
@@ -136,24 +141,19 @@ export function ConfigurationView() {
         ]}
       >
         <RefreshButton loading={resource.loading} onClick={resource.refresh} />
-        <ActionButton
-          needs="config|resetstat"
-          onClick={() => void run('RESETSTAT', 'Reset the INFO counters?')}
-        >
+        <ActionButton needs="config|resetstat" onClick={() => void resetCounters()}>
           Reset counters
         </ActionButton>
-        <ActionButton
-          needs="config|rewrite"
-          onClick={() => void run('REWRITE', 'Write the current values to the config file?')}
-        >
-          Write to file
-        </ActionButton>
+        <WriteButton unless={loaded.value?.whyNoRewrite} onDone={resource.refresh} />
       </ViewHeader>
+      <UnavailableNote action="Write to file" reason={loaded.value?.whyNoRewrite} />
+      <Problem error={loaded.value?.restartError} />
       <EditWarnings edit={edit} onDismiss={() => setEdit(undefined)} />
       <FilteredTable
         resource={resource}
         filterLabel="Filter by name, value or description"
         textsOf={(row) => [row.name, row.value, meaning(row)]}
+        nameOf={(row) => row.name}
         choice={<Choice label="Directives" value={scope} options={SCOPES} onChange={setScope} />}
         where={isInScope}
         tableKey={scope}
@@ -178,6 +178,7 @@ export function ConfigurationView() {
         <DirectiveEditor
           key={edited.name}
           row={edited}
+          canWrite={loaded.value?.whyNoRewrite === undefined}
           onSaved={(saved) => {
             setEdit(saved)
             resource.refresh()
@@ -195,11 +196,12 @@ function meaning(row: ConfigurationRow): string {
 
 /** One directive, which can be changed if the server accepts that at run time. */
 function DirectiveEditor(props: {
-  readonly row: { readonly name: string; readonly value: string }
+  readonly row: ConfigurationRow
+  readonly canWrite: boolean
   readonly onSaved: (edit: Edit) => void
   readonly onClose: () => void
 }) {
-  const { name } = props.row
+  const { name, restart } = props.row
   const session = useSession()
   const [draft, setValue] = useDraft<string | undefined>(`directive ${name}`, undefined)
   const value = draft ?? props.row.value
@@ -215,7 +217,9 @@ function DirectiveEditor(props: {
   const save = (): Promise<boolean> =>
     run(async () => {
       const warnings = await sendEdit(session, command)
-      announce(`${name} set to ${value === '' ? '(empty)' : value}`)
+      // The server converts units, and lowers some limits.
+      const [[, applied] = []] = pairsOf(await session.send(['CONFIG', 'GET', name]))
+      announce(`${name} set to ${showValue(textOf(applied))}`)
       props.onSaved({ name, warnings })
       finish()
     })
@@ -245,13 +249,20 @@ function DirectiveEditor(props: {
           <>
             <CommandList commands={[command]} />
             <p class="quiet small">
-              {isIgnored(name) ? 'Stored, but has no effect.' : 'Takes effect immediately.'} The
-              change is lost on restart unless you write it to the config file.
+              {isIgnored(name) ? 'Stored, but has no effect.' : 'Takes effect immediately.'}
+              {!restart?.overridesFile &&
+                ` The change is lost on restart unless you ${props.canWrite ? 'write it to the config file' : 'also make it in the configuration'}.`}
               {isOneOfSeveral && ' It applies only to the gateway that you logged in to.'}
             </p>
           </>
         ) : (
-          <p class="quiet">Requires a restart: edit the config file, then restart the server.</p>
+          <p class="quiet">Requires a restart: edit the configuration, then restart the server.</p>
+        )}
+        {restart?.overridesFile && (
+          <p class="caution" data-testid="winning-source">
+            Set at startup by: {restart.source}. That wins over the config file, so a restart makes
+            it {showValue(restart.value)} unless you change it there.
+          </p>
         )}
         <DeniedNote needs={['config|set']} />
         <Problem error={error} />

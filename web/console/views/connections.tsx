@@ -1,4 +1,4 @@
-import { useCallback, useMemo, useState } from 'preact/hooks'
+import { useCallback, useLayoutEffect, useMemo, useState } from 'preact/hooks'
 import { showId, parseId } from '../../../shared/base/id.ts'
 import { subjectOf } from '../../../shared/protocol/subject.ts'
 import { UserMatches } from '../components/access/user-matches.tsx'
@@ -22,7 +22,7 @@ import type { ConnectionRow } from '../model/client-list.ts'
 import { plural } from '../model/format.ts'
 import { idForms } from '../model/names.ts'
 import { textOf } from '../model/reply.ts'
-import { useResource } from '../model/resource.ts'
+import { useResource, USUAL_REFRESH_MS } from '../model/resource.ts'
 import { linkTo, route, setParameter } from '../model/route.ts'
 import { useSession } from '../model/session.ts'
 
@@ -44,6 +44,8 @@ export function ConnectionsView() {
   const facets = Object.keys(FACETS).flatMap((name) => parameters.get(name) ?? [])
   const { resource, unloaded, loadMore } = useConnections([filter, ...facets].join(' ').trim())
   const ownId = useOwnId()
+  // A restarted server gives the same IDs to other connections.
+  useLayoutEffect(() => setChosen(new Set()), [useSession().logins.value])
   const open = openId()
   const rows = resource.value ?? []
   const where = useCallback(
@@ -87,6 +89,7 @@ export function ConnectionsView() {
         resource={resource}
         filterLabel="Search user, address, origin, command"
         textsOf={searchable}
+        nameOf={({ user }) => user}
         where={where}
         actions={Object.entries(FACETS).map(([name, valuesOf]) => (
           <Facet key={name} name={name} values={rows.flatMap(valuesOf)} />
@@ -179,11 +182,15 @@ function ConnectionDetails(props: {
 }) {
   const session = useSession()
   const { id } = props
-  const line = useResource(async () => {
-    const answers = await session.fleet.askAll(['CLIENT', 'LIST', 'ID', id])
-    const answer = answers.find(({ reply }) => textOf(reply) !== '')
-    return { text: textOf(answer?.reply).trim(), gateway: answer?.gateway.name }
-  }, id)
+  const line = useResource(
+    async (source) => {
+      const answers = await session.fleet.askAll(['CLIENT', 'LIST', 'ID', id], source)
+      const answer = answers.find(({ reply }) => textOf(reply) !== '')
+      return { text: textOf(answer?.reply).trim(), gateway: answer?.gateway.name }
+    },
+    id,
+    USUAL_REFRESH_MS,
+  )
   const row = line.value?.text ? parseClient(line.value.text, line.value.gateway) : undefined
   return (
     <Dialog title={`Connection ${showId(Number(id))}`} wide onClose={props.onClose}>

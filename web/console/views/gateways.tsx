@@ -1,4 +1,4 @@
-import { useMemo } from 'preact/hooks'
+import { useLayoutEffect, useMemo } from 'preact/hooks'
 import type { Column } from '../components/table/data-table.tsx'
 import { FactsDialog } from '../components/dialog.tsx'
 import type { FactList } from '../components/dialog.tsx'
@@ -6,7 +6,15 @@ import { FilteredTable } from '../components/table/filtered-table.tsx'
 import { GatewayWarning } from '../components/gateways.tsx'
 import { RefreshButton, ViewHeader } from '../components/view-header.tsx'
 import { showDate, showFigure, showSeconds } from '../model/format.ts'
-import { consoleUrl, isLate, stateOf, totalsOf } from '../model/monitor/gateways.ts'
+import { loadFleetHealth } from '../model/monitor/fleet-health.ts'
+import {
+  consoleUrl,
+  isHeard,
+  isLate,
+  stateOf,
+  totalsOf,
+  UNKNOWN_STATE,
+} from '../model/monitor/gateways.ts'
 import type { WatchedGateway } from '../model/monitor/gateways.ts'
 import { useResource } from '../model/resource.ts'
 import { go, route } from '../model/route.ts'
@@ -14,24 +22,29 @@ import { useSession } from '../model/session.ts'
 
 const REFRESH_MS = 2_000
 
+type StateOf = (gateway: WatchedGateway) => ReturnType<typeof stateOf>
+
 /** The gateways that share users and revocations with this one. */
 export function GatewaysView() {
   const session = useSession()
-  const resource = useResource((source) => session.loadGateways(source), '', REFRESH_MS)
+  const resource = useResource((source) => loadFleetHealth(session, source), '', REFRESH_MS)
+  useLayoutEffect(() => () => session.fleet.clearFailures(), [])
   const gateways = resource.value ?? []
   const self = gateways.find(({ isSelf }) => isSelf)
-  const columns = useMemo(() => columnsOf(self), [self?.admin])
+  const isCurrent = session.outage.value === undefined
+  const state: StateOf = (gateway) => (isCurrent ? stateOf(gateway, self) : UNKNOWN_STATE)
+  const columns = useMemo(() => columnsOf(self, state, isCurrent), [self, isCurrent])
   const opened = gateways.find((gateway) => keyOf(gateway) === route.value.parameters.get('id'))
   return (
     <>
-      <ViewHeader title="Gateways" commands={['RESPCAST NODES']}>
+      <ViewHeader title="Gateways" commands={['RESPCAST NODES', 'INFO server']}>
         <RefreshButton loading={resource.loading} onClick={resource.refresh} />
       </ViewHeader>
       <GatewayWarning gateways={resource.value} />
       <FilteredTable
         resource={resource}
         filterLabel="Filter by name, address, state"
-        textsOf={searchable}
+        textsOf={(gateway) => [...searchable(gateway), state(gateway).text]}
         note={
           <p class="quiet" data-testid="gateway-totals">
             {self?.id === '' ? (
@@ -54,7 +67,7 @@ export function GatewaysView() {
       {opened && (
         <FactsDialog
           title={`Gateway ${opened.name}`}
-          facts={factsOf(opened)}
+          facts={[['State', state(opened).text], ...factsOf(opened)]}
           onClose={() => go('gateways')}
         />
       )}
@@ -68,10 +81,16 @@ function keyOf({ id }: WatchedGateway): string {
 
 function searchable(gateway: WatchedGateway): readonly string[] {
   const { name, resp, http, admin, version } = gateway
-  return [name, resp, http, admin, version, stateOf(gateway).text]
+  return [name, resp, http, admin, version]
 }
 
-function columnsOf(self: WatchedGateway | undefined): readonly Column<WatchedGateway>[] {
+function columnsOf(
+  self: WatchedGateway | undefined,
+  state: StateOf,
+  isCurrent: boolean,
+): readonly Column<WatchedGateway>[] {
+  const ifHeard = (gateway: WatchedGateway, text: string): string =>
+    isCurrent && isHeard(gateway) ? text : '–'
   const amount = (key: 'clients' | 'sessions' | 'subscriptions', title: string, width = '4.6rem') =>
     ({
       key,
@@ -79,7 +98,7 @@ function columnsOf(self: WatchedGateway | undefined): readonly Column<WatchedGat
       width,
       align: 'end',
       value: (gateway: WatchedGateway) => gateway[key],
-      cell: (gateway: WatchedGateway) => showFigure(gateway[key]),
+      cell: (gateway: WatchedGateway) => ifHeard(gateway, showFigure(gateway[key])),
     }) as const
   return [
     { key: 'number', title: '#', width: '2rem', align: 'end', value: ({ number }) => number },
@@ -98,7 +117,7 @@ function columnsOf(self: WatchedGateway | undefined): readonly Column<WatchedGat
       width: '4.7rem',
       align: 'end',
       value: ({ startedAtMs }) => -startedAtMs,
-      cell: ({ startedAtMs }) => showSeconds((Date.now() - startedAtMs) / 1000),
+      cell: (gateway) => ifHeard(gateway, showSeconds((Date.now() - gateway.startedAtMs) / 1000)),
     },
     { ...amount('clients', 'Clients'), narrow: true },
     amount('sessions', 'Sessions'),
@@ -129,9 +148,9 @@ function columnsOf(self: WatchedGateway | undefined): readonly Column<WatchedGat
       title: 'State',
       width: '6rem',
       narrow: true,
-      value: (gateway) => stateOf(gateway).text,
+      value: (gateway) => state(gateway).text,
       cell: (gateway) => {
-        const { text, rank } = stateOf(gateway)
+        const { text, rank } = state(gateway)
         return <span class={rank}>{text}</span>
       },
     },
@@ -162,7 +181,6 @@ function Name(props: {
 function factsOf(gateway: WatchedGateway): FactList {
   const { behindMs, leaseMs, digests } = gateway
   return [
-    ['State', stateOf(gateway).text],
     ['Draining', gateway.isDraining ? 'yes' : 'no'],
     ['Number', String(gateway.number)],
     ['ID', gateway.id],

@@ -3,14 +3,15 @@ import { HooksCard } from '../components/hooks.tsx'
 import { Problem } from '../components/problem.tsx'
 import { UpstreamCard } from '../components/upstream-card.tsx'
 import { RefreshButton, ViewHeader } from '../components/view-header.tsx'
-import type { CommandSource } from '../model/command-log.ts'
 import { showSeconds } from '../model/format.ts'
-import type { Gateway } from '../model/monitor/gateways.ts'
+import { fetchJson } from '../model/http.ts'
+import { loadFleetHealth } from '../model/monitor/fleet-health.ts'
+import type { WatchedGateway } from '../model/monitor/gateways.ts'
 import { infoFields, parseInfo, readinessProblems } from '../model/monitor/info.ts'
 import type { Fields, InfoSection } from '../model/monitor/info.ts'
 import { textOf } from '../model/reply.ts'
 import { useResource } from '../model/resource.ts'
-import { useSession, type Session } from '../model/session.ts'
+import { useSession } from '../model/session.ts'
 import { readUpstream } from '../model/monitor/upstream.ts'
 import { Facts } from '../components/dialog.tsx'
 
@@ -41,7 +42,7 @@ export function HealthView() {
   // `/readyz` also works for a user without INFO, and while the WebSocket is down.
   const readyz = useResource(loadReadiness, '', REFRESH_MS)
   const all = useFleetResource(
-    async (source) => (fleet.isOn.peek() ? loadGatewayHealth(session, source) : undefined),
+    async (source) => (fleet.isOn.peek() ? loadFleetHealth(session, source) : undefined),
     '',
     REFRESH_MS,
   )
@@ -56,7 +57,8 @@ export function HealthView() {
     '',
     REFRESH_MS,
   )
-  const fields = infoFields(info.value ?? [])
+  const isCurrent = session.outage.value === undefined
+  const fields = infoFields((isCurrent && info.value) || [])
   const upstream = readUpstream(fields)
   const reported = readinessOf(fields)
   // Under `/admin`, only INFO has the reasons.
@@ -72,7 +74,7 @@ export function HealthView() {
       </ViewHeader>
       <FleetBar />
       <Problem error={info.error ?? all.error ?? readyz.error} />
-      {all.value && <GatewayList gateways={all.value} />}
+      {isCurrent && all.value && <GatewayList gateways={all.value} />}
       <HooksCard />
       {fleet.isOn.value && shown && (
         <h2 class="section" data-testid="health-of">
@@ -86,8 +88,8 @@ export function HealthView() {
             {readiness.ready ? 'Ready' : 'Not ready'}
           </h2>
         )}
-        {!isHere && !readiness && (
-          <p class="quiet">{info.loading ? 'Loading ...' : 'No response.'}</p>
+        {!readiness && (
+          <p class="quiet">{(isHere ? readyz : info).loading ? 'Loading ...' : 'No response.'}</p>
         )}
         <ul>
           {readiness?.problems.map((problem) => (
@@ -113,43 +115,25 @@ export function HealthView() {
   )
 }
 
-interface GatewayHealth {
-  readonly gateway: Gateway
-  /** Undefined if it did not respond. */
-  readonly readiness: Readiness | undefined
-}
-
-async function loadGatewayHealth(
-  session: Session,
-  source: CommandSource,
-): Promise<readonly GatewayHealth[]> {
-  const [gateways, answers] = await Promise.all([
-    session.loadGateways(source),
-    session.fleet.askAll(['INFO', 'server'], source),
-  ])
-  return gateways.map((gateway) => {
-    const reply = answers.find((answer) => answer.gateway.id === gateway.id)?.reply
-    return { gateway, readiness: readinessOf(infoFields(parseInfo(textOf(reply)))) }
-  })
-}
-
-function GatewayList({ gateways }: { readonly gateways: readonly GatewayHealth[] }) {
+function GatewayList({ gateways }: { readonly gateways: readonly WatchedGateway[] }) {
   return (
     <section class="card" aria-label="All gateways">
       <h2>All gateways</h2>
       <ul>
-        {gateways.map(({ gateway, readiness }) => (
+        {gateways.map((gateway) => (
           <li
             key={gateway.id}
             class="finding"
-            data-rank={readiness?.ready ? 'good' : 'bad'}
+            data-rank={gateway.problems?.length === 0 ? 'good' : 'bad'}
             data-testid="gateway-health"
           >
             <b>
               {gateway.number}: {gateway.name}
               {gateway.isSelf && ' (current)'}
             </b>{' '}
-            <span class={readiness?.ready ? 'quiet' : 'bad'}>{summaryOf(readiness)}</span>
+            <span class={gateway.problems?.length === 0 ? 'quiet' : 'bad'}>
+              {summaryOf(gateway)}
+            </span>
           </li>
         ))}
       </ul>
@@ -157,9 +141,9 @@ function GatewayList({ gateways }: { readonly gateways: readonly GatewayHealth[]
   )
 }
 
-function summaryOf(readiness: Readiness | undefined): string {
-  if (readiness === undefined) return 'No response'
-  return readiness.ready ? 'Ready' : `Not ready: ${readiness.problems.join('; ')}`
+function summaryOf({ isSilent, problems }: WatchedGateway): string {
+  if (problems === undefined) return isSilent ? 'No response' : 'Unknown'
+  return problems.length === 0 ? 'Ready' : `Not ready: ${problems.join('; ')}`
 }
 
 function Section({ section }: { readonly section: InfoSection }) {
@@ -195,14 +179,13 @@ function readinessOf(fields: Fields): Readiness | undefined {
 /**
  * Asks the admin listener whether the server is ready, as an orchestrator does.
  *
- * @throws {Error} If there is no readable answer.
+ * @throws {ActionError} If there is no readable answer.
  */
 async function loadReadiness(): Promise<Readiness> {
-  const response = await fetch('./readyz', { cache: 'no-store' })
-  const body: unknown = await response.json()
+  const { isOk, body } = await fetchJson('./readyz')
   const problems =
     typeof body === 'object' && body !== null && 'problems' in body && Array.isArray(body.problems)
       ? body.problems.map(String)
       : []
-  return { ready: response.ok, problems }
+  return { ready: isOk, problems }
 }

@@ -1,4 +1,4 @@
-import { messageOf } from '../model/messages.ts'
+import { errorText } from '../model/errors.ts'
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { Field, Form } from '../components/fields.tsx'
 import { logIn, webSocketUrl } from '../model/session.ts'
@@ -17,8 +17,7 @@ export function LoginView(props: {
   const [saved, setSaved] = useState(savedLogin)
   const [user, setUser] = useState(saved?.user ?? '')
   const [password, setPassword] = useState('')
-  const { error, run } = useAction()
-  const [busy, setBusy] = useState(false)
+  const { error, isRunning, run } = useAction()
   // Loaded while the operator types, and again after a failure.
   const url = useMemo(webSocketUrl, [error])
   const userField = useRef<HTMLInputElement>(null)
@@ -31,9 +30,7 @@ export function LoginView(props: {
   }, [])
 
   const submit = async (): Promise<void> => {
-    setBusy(true)
     const isIn = await run(async () => onSession(await logIn(await url, { user, password })))
-    setBusy(false)
     if (isIn) return
     passwordField.current?.focus()
     passwordField.current?.select()
@@ -83,11 +80,11 @@ export function LoginView(props: {
             onInput={(event) => setPassword(event.currentTarget.value)}
           />
         </Field>
-        <button type="submit" class="primary" disabled={busy}>
+        <button type="submit" class="primary" disabled={isRunning} data-action>
           Log in
         </button>
         <p class="bad" role="alert" data-testid="login-problem">
-          {error === undefined ? reason : messageOf(error)}
+          {error === undefined ? reason : errorText(error)}
         </p>
         <p class="quiet small">
           Sends <code>AUTH user password</code> over a WebSocket. The password is not stored: this

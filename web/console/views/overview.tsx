@@ -144,9 +144,11 @@ export function OverviewView() {
       >
         <ProcessFacts />
       </ViewHeader>
-      <Problem error={error ?? session.sampler.failure.value} />
+      <Problem
+        error={error ?? (session.outage.value ? undefined : session.sampler.failure.value)}
+      />
       <FleetBar />
-      <Attention intervals={error === undefined ? intervals : undefined} />
+      <Attention intervals={error === undefined && !session.outage.value ? intervals : undefined} />
       <Headlines intervals={intervals} incoming={incoming} isComplete={all !== undefined} />
       <RecordingCards />
       <HooksCard />
@@ -164,9 +166,10 @@ export function OverviewView() {
 }
 
 function ProcessFacts() {
-  const readings = useSession().sampler.readings.value
+  const { sampler, outage } = useSession()
+  const readings = sampler.readings.value
   const [first] = readings
-  if (first === undefined) return null
+  if (first === undefined || outage.value) return null
   const versions = new Set(readings.map(({ fields }) => `v${fields.get('respcast_version')}`))
   const cpu = readings.flatMap(({ cpuPercent }) => cpuPercent ?? [])
   return (

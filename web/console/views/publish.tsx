@@ -21,7 +21,7 @@ export function PublishView() {
       <PublishForm draftKey="publish" command={command} channel={channel}>
         <div class="fields">
           <SelectField label="To a" value={command} options={COMMANDS} onChange={setCommand} />
-          <TextField label="Name" value={channel} required wide onInput={setChannel} />
+          <TextField label="Name" value={channel} required isName wide onInput={setChannel} />
         </div>
       </PublishForm>
     </>

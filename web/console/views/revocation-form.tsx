@@ -1,10 +1,9 @@
-import { useState } from 'preact/hooks'
 import { AffectedList } from '../components/affected.tsx'
 import { CommandList } from '../components/commands.tsx'
 import { Field, Form, SelectField, TextField } from '../components/fields.tsx'
 import { Problem } from '../components/problem.tsx'
+import { sendChange } from '../model/access/admin-commands.ts'
 import { previewOf } from '../model/access/affected.ts'
-import type { Affected } from '../model/access/affected.ts'
 import { effectOf, effectText } from '../model/access/effect.ts'
 import { plural } from '../model/format.ts'
 import { announce, confirm } from '../model/messages.ts'
@@ -18,9 +17,9 @@ import {
   restrictionOf,
 } from '../model/access/revocations.ts'
 import type { Restriction, RevocationForm } from '../model/access/revocations.ts'
-import { useServerTimeMs } from '../model/server-time.ts'
+import { isStanding, standingText } from '../model/access/standing.ts'
 import { useSession } from '../model/session.ts'
-import { useAction } from '../model/resource.ts'
+import { useAction, useInquiry } from '../model/resource.ts'
 import { ActionButton } from '../components/action-button.tsx'
 import { useDraft } from '../model/draft.ts'
 
@@ -28,27 +27,21 @@ import { useDraft } from '../model/draft.ts'
 export function RevocationFormCard({ onRevoked }: { readonly onRevoked: () => void }) {
   const session = useSession()
   const [form, setForm] = useDraft<RevocationForm>('revocation form', EMPTY_FORM)
-  const [preview, setPreview] = useState<Affected>()
+  const preview = useInquiry((asked: RevocationForm, source) =>
+    previewOf(session, revokeCommand(asked, true), source),
+  )
   const { error, run, clear } = useAction()
   const [field, explanation] = KIND_TEXTS[form.kind]
-  const restriction = restrictionOf(form, useServerTimeMs())
+  const restriction = restrictionOf(form, session.nowMs)
   const change = (changed: Partial<RevocationForm>): void => {
     setForm({ ...form, ...changed })
-    setPreview(undefined)
+    preview.ask(undefined)
     clear()
   }
 
-  const dryRun = async (): Promise<Affected | undefined> => {
-    let affected: Affected | undefined
-    await run(async () => {
-      affected = await previewOf(session, revokeCommand(form, true))
-    })
-    setPreview(affected)
-    return affected
-  }
   const revoke = async (): Promise<void> => {
-    const affected = await dryRun()
-    if (!affected) return
+    preview.ask(undefined)
+    const affected = await previewOf(session, revokeCommand(form, true))
     const command = revokeCommand(form, false)
     const confirmed = await confirm({
       title: `Revoke ${form.kind} ${form.target}`.trimEnd() + '?',
@@ -63,17 +56,22 @@ export function RevocationFormCard({ onRevoked }: { readonly onRevoked: () => vo
       isDanger: true,
     })
     if (!confirmed) return
-    await run(async () => {
-      const hit = numberOf(await session.send(command)) ?? 0
-      announce(`Revoked: ${plural(hit, 'live connection')} affected`)
-      setForm({ ...EMPTY_FORM, kind: form.kind })
-      setPreview(undefined)
-    })
-    onRevoked()
+    const { reply, caveat } = await sendChange(session, command).finally(onRevoked)
+    const hit =
+      reply === undefined ? '' : `: ${plural(numberOf(reply) ?? 0, 'live connection')} affected`
+    const standing = isStanding(restriction, 0) && (await standingText(session, restriction))
+    announce(`Revoked${hit}. ${standing || ''}`.trimEnd(), caveat)
+    setForm({ ...EMPTY_FORM, kind: form.kind })
   }
 
   return (
-    <Form class="card stack" onSubmit={() => void dryRun()}>
+    <Form
+      class="card stack"
+      onSubmit={() => {
+        clear()
+        preview.ask(form)
+      }}
+    >
       <div class="fields">
         <SelectField
           label="Revoke"
@@ -88,6 +86,7 @@ export function RevocationFormCard({ onRevoked }: { readonly onRevoked: () => vo
             label={field}
             wide
             required
+            isName
             value={form.target}
             onInput={(target) => change({ target })}
           />
@@ -118,16 +117,16 @@ export function RevocationFormCard({ onRevoked }: { readonly onRevoked: () => vo
           class="danger"
           testId="revoke"
           onClick={(button) => {
-            if (button.form?.reportValidity()) void revoke()
+            if (button.form?.reportValidity()) void run(revoke)
           }}
         >
           Revoke ...
         </ActionButton>
       </div>
       <div role="status" data-testid="preview">
-        {preview && <AffectedList affected={preview} />}
+        {preview.value && <AffectedList affected={preview.value} />}
       </div>
-      <Problem error={error} />
+      <Problem error={error ?? preview.error} />
     </Form>
   )
 }
@@ -191,6 +190,7 @@ function RevocationOptions(props: {
           label="Name"
           value={form.forName}
           required
+          isName
           onInput={(forName) => onChange({ forName })}
         />
       )}

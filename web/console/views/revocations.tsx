@@ -16,12 +16,13 @@ import { UserLink } from '../components/links.tsx'
 
 /** Revokes tokens and channels, and lists the revocations in force. */
 export function RevocationsView() {
-  const [opened, setOpened] = useState<RevocationRow>()
+  const [openedId, setOpenedId] = useState<number>()
   const [filter, setFilter] = useState('')
   const search = useSettled(filter.trim())
   const pages = usePages()
   const resource = useRevocationPage(search, pages.cursor)
   const { value, loading, refresh } = resource
+  const opened = value?.rows.find(({ id }) => id === openedId)
   const columns = useMemo(() => columnsOf(refresh), [])
 
   return (
@@ -58,13 +59,13 @@ export function RevocationsView() {
         rowKey={(row) => String(row.id)}
         initialSorting={{ key: 'id', descending: true }}
         empty={search ? 'No matches.' : 'No active revocations.'}
-        onOpen={(row) => setOpened(row)}
+        onOpen={(row) => setOpenedId(row.id)}
       />
       {opened && (
         <FactsDialog
           title={`Revocation ${showId(opened.id)}`}
           facts={factsOf(opened)}
-          onClose={() => setOpened(undefined)}
+          onClose={() => setOpenedId(undefined)}
         />
       )}
     </>

@@ -27,7 +27,7 @@ export function TailView() {
       <ViewHeader title="Tail" commands={Object.values(SUBSCRIBE_COMMANDS)} />
       <Form class="card fields" onSubmit={() => tail.start(kind, utf8Bytes(name))}>
         <SelectField label="Type" value={kind} options={KINDS} onChange={setKind} />
-        <TextField label="Name" value={name} required wide onInput={setName} />
+        <TextField label="Name" value={name} required isName wide onInput={setName} />
         <div class="row">
           <ActionButton needs={SUBSCRIBE_COMMANDS[kind].toLowerCase()} class="primary">
             {isOn ? 'Listen instead' : 'Listen'}
@@ -45,7 +45,7 @@ export function TailView() {
           </>
         )}
         {target && status === 'pending' && 'Subscribing ...'}
-        {status === 'refused' && <span class="bad">Denied: {problem || 'NOPERM'}</span>}
+        {status === 'refused' && <span class="bad">{problem}</span>}
         {status === 'idle' && (
           <span class="quiet">
             While listening, the console counts as a subscriber and the server sends it a copy of

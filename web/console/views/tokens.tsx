@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks'
+import { useEffect } from 'preact/hooks'
 import { parseId } from '../../../shared/base/id.ts'
 import { Field, Form, TextField } from '../components/fields.tsx'
 import { Problem } from '../components/problem.tsx'
@@ -6,12 +6,13 @@ import { MissingGateways } from '../components/fleet-bar.tsx'
 import { ViewHeader } from '../components/view-header.tsx'
 import type { Command } from '../model/commands.ts'
 import { parseExplanation, sendExplain, tokenParts } from '../model/access/explanation.ts'
-import type { Explanation, TokenParts } from '../model/access/explanation.ts'
+import type { TokenParts } from '../model/access/explanation.ts'
+import { ActionError } from '../model/errors.ts'
 import { showDate } from '../model/format.ts'
 import { route } from '../model/route.ts'
 import { useSession } from '../model/session.ts'
 import { Facts } from '../components/dialog.tsx'
-import { useAction } from '../model/resource.ts'
+import { useInquiry } from '../model/resource.ts'
 import { ActionButton } from '../components/action-button.tsx'
 import { ChannelMatrix, ExplanationCard } from '../components/explanation.tsx'
 import { useDraft } from '../model/draft.ts'
@@ -22,23 +23,14 @@ export function TokensView() {
   const client = route.value.parameters.get('client') ?? ''
   const [token, setToken] = useDraft('inspector token', '')
   const [clientId, setClientId] = useDraft('inspector clientId', client)
-  const [subject, setSubject] = useState<Command>()
-  const [explanation, setExplanation] = useState<Explanation>()
-  const { error, run } = useAction()
-
-  const explain = async (commandOf: () => Command): Promise<void> => {
-    setExplanation(undefined)
-    setSubject(undefined)
-    await run(async () => {
-      const command = commandOf()
-      setExplanation(parseExplanation(await sendExplain(session, command)))
-      setSubject(command)
-    })
-  }
+  const { value, error, ask } = useInquiry(async (asked: Asked, source) => {
+    const subject = commandOf(asked)
+    return { subject, explanation: parseExplanation(await sendExplain(session, subject, source)) }
+  })
   useEffect(() => {
     if (client === '') return
     setClientId(client)
-    void explain(() => explainClient(client))
+    ask({ client })
   }, [client])
 
   const trimmed = token.trim()
@@ -55,7 +47,7 @@ export function TokensView() {
         ]}
       />
       <div class="columns">
-        <Form class="card stack" onSubmit={() => void explain(() => ['TOKEN', 'EXPLAIN', trimmed])}>
+        <Form class="card stack" onSubmit={() => ask({ token: trimmed })}>
           <Field label="Token" wide>
             <textarea
               rows={5}
@@ -76,7 +68,7 @@ export function TokensView() {
             <span class="quiet small">The token is sent to the server but not stored.</span>
           </div>
         </Form>
-        <Form class="card stack" onSubmit={() => void explain(() => explainClient(clientId))}>
+        <Form class="card stack" onSubmit={() => ask({ client: clientId })}>
           <TextField
             label="Or the ID of a token-authenticated connection"
             value={clientId}
@@ -91,10 +83,10 @@ export function TokensView() {
       </div>
       <Problem error={error} />
       <MissingGateways />
-      {explanation && subject && (
+      {value && (
         <>
-          <ExplanationCard explanation={explanation} subject={subject} />
-          <ChannelMatrix subject={subject} />
+          <ExplanationCard explanation={value.explanation} subject={value.subject} />
+          <ChannelMatrix subject={value.subject} />
         </>
       )}
       {parts && <TokenPartsCard parts={parts} />}
@@ -102,10 +94,13 @@ export function TokensView() {
   )
 }
 
-/** @throws {Error} The text is not an ID. */
-function explainClient(text: string): Command {
-  const id = parseId(text)
-  if (id === undefined) throw new Error('Enter a connection ID, such as 12 or 3:40127.')
+type Asked = { readonly token: string } | { readonly client: string }
+
+/** @throws {ActionError} The text is not an ID. */
+function commandOf(asked: Asked): Command {
+  if ('token' in asked) return ['TOKEN', 'EXPLAIN', asked.token]
+  const id = parseId(asked.client)
+  if (id === undefined) throw new ActionError('Enter a connection ID, such as 12 or 3:40127.')
   return ['TOKEN', 'EXPLAIN', 'CLIENT', String(id)]
 }
 

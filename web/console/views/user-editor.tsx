@@ -1,7 +1,7 @@
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import { hasInvisible } from '../../../shared/base/words.ts'
 import { ActionButton, DeniedNote } from '../components/action-button.tsx'
-import { changeBody } from '../components/affected.tsx'
+import { RuleDiff } from '../components/affected.tsx'
 import { Dialog } from '../components/dialog.tsx'
 import type { Edit } from '../components/edit-warnings.tsx'
 import { Choice, Field, Form, TextField } from '../components/fields.tsx'
@@ -10,49 +10,44 @@ import {
   checkableRules,
   compareRules,
   isPasswordRule,
-  otherRules,
-  readUsers,
   splitRules,
   userKind,
   ruleWarnings,
 } from '../model/access/acl-rules.ts'
-import type { AclUser, RuleChange } from '../model/access/acl-rules.ts'
-import { sendEdit } from '../model/access/admin-commands.ts'
-import { affectedBy } from '../model/access/affected.ts'
-import type { Affected } from '../model/access/affected.ts'
-import type { Command } from '../model/commands.ts'
-import { announce, confirm } from '../model/messages.ts'
+import type { AclUser } from '../model/access/acl-rules.ts'
+import { checkRules, loginObstacle, OWN_ACCESS } from '../model/access/user-edits.ts'
+import { hexText } from '../model/format.ts'
 import { useAction, useResource } from '../model/resource.ts'
 import { useSession } from '../model/session.ts'
-import type { Session } from '../model/session.ts'
 import { useDraft } from '../model/draft.ts'
-import { compareGrants, readCheck, rowsOf, rulesOfRows } from '../model/access/grants.ts'
-import type { CheckedRules, GrantRow } from '../model/access/grants.ts'
+import { rowsOf, rulesOfRows } from '../model/access/grants.ts'
+import type { GrantRow } from '../model/access/grants.ts'
 import { go } from '../model/route.ts'
+import { deleteUser, saveUser } from './user-questions.tsx'
 import { GrantRows } from './grant-rows.tsx'
 
-/** Initial rules of a new role. */
-const NEW_RULES =
-  'off\nresetchannels\n-@all\n(resetchannels -@all +subscribe +psubscribe +ssubscribe &news:*)'
+/** The initial rules of each kind, which follow the name until they are edited. */
+const NEW_RULES = {
+  role: 'off\nresetchannels\n-@all\n(resetchannels -@all +subscribe +psubscribe +ssubscribe &news:*)',
+  user: 'on\nresetchannels\n&news:*\n-@all\n+@connection\n-@dangerous\n+info\n+@pubsub',
+  ceiling: 'on\nallchannels\n+@all',
+} as const
 
 const MODES = [
   ['rows', 'Rows'],
   ['text', 'ACL text'],
 ] as const
 
-const DELETION = {
-  role: 'Tokens with this role lose the permissions it grants.',
-  ceiling:
-    "This removes only the limit on this user's tokens. It does not ban them: their connections close, and can reconnect.",
-  user: "These connections will be closed. If this user is an issuer's ceiling, that issuer's tokens cannot log in without it.",
-} as const
-
 /** Unsaved contents of the editor. */
 interface Draft {
   readonly name: string
   readonly text: string
   /** The rows as typed, if the text was made from them. */
-  readonly rows?: readonly GrantRow[]
+  readonly rows?: readonly GrantRow[] | undefined
+  /** Replaces the passwords in the text, unless it is empty. */
+  readonly password: string
+  /** The stored rules that the edit started from; undefined for a new user. */
+  readonly base: readonly string[] | undefined
 }
 
 /** Editor of the rules of one user. The server checks them as they are typed, and nothing changes before it is confirmed. */
@@ -64,6 +59,8 @@ export function UserEditor(props: {
   /** Names that are taken. */
   readonly names: readonly string[]
   readonly onSaved: (edit: Edit) => void
+  /** A save failed, perhaps because the rules were changed elsewhere. */
+  readonly onConflict: () => void
   readonly onClose: () => void
 }) {
   const { user, original } = props
@@ -74,10 +71,21 @@ export function UserEditor(props: {
     undefined,
   )
   const current = draft ?? initial
-  const { name, text } = current
+  const { name, text, password, base } = current
   const [mode, setMode] = useState<'rows' | 'text'>('rows')
-  const { error, run } = useAction()
-  const rules = useMemo(() => splitRules(text), [text])
+  const { error, run, clear } = useAction()
+  const rules = useMemo(() => {
+    const typed = splitRules(text)
+    if (password === '' || userKind(name) !== 'user') return typed
+    return [...typed.filter((rule) => !isPasswordRule(rule)), `>${password}`]
+  }, [name, text, password])
+  const elsewhere =
+    user && base?.join('\n') !== initial.text && compareRules(base ?? [], user.rules)
+  const noLogin = loginObstacle(name, rules)
+  const rename = (typed: string): void => {
+    const isUntouched = text === NEW_RULES[userKind(name)]
+    setDraft({ ...current, name: typed, text: isUntouched ? NEW_RULES[userKind(typed)] : text })
+  }
   const isBinary = (user ?? original)?.isBinary ?? false
   const hasRows = userKind(name) === 'role' && !isBinary
   const hidden = [name, ...rules].filter((word) => !isPasswordRule(word) && hasInvisible(word))
@@ -85,8 +93,8 @@ export function UserEditor(props: {
     (isBinary && 'These rules contain binary data. Edit them over RESP.') ||
     (!user && props.names.includes(name) && `${name} already exists.`)
 
-  const act = (work: () => Promise<Edit | undefined>): Promise<boolean> =>
-    run(async () => {
+  const act = async (work: () => Promise<Edit | undefined>): Promise<void> => {
+    const isDone = await run(async () => {
       const edit = await work()
       if (!edit) return
       setDraft(undefined)
@@ -94,15 +102,32 @@ export function UserEditor(props: {
       props.onSaved(edit)
       props.onClose()
     })
+    if (!isDone) props.onConflict()
+  }
   return (
     <Dialog title={user ? user.name : 'New user, role or ceiling'} wide onClose={props.onClose}>
-      <Form class="stack" onSubmit={() => void act(() => saveUser(session, name, rules))}>
+      <Form class="stack" onSubmit={() => void act(() => saveUser(session, name, base, rules))}>
+        {!user && <TextField label="Name" value={name} required isName onInput={rename} />}
         {!user && (
-          <TextField
-            label="Name"
-            value={name}
-            required
-            onInput={(typed) => setDraft({ ...current, name: typed })}
+          <p class="quiet small">
+            A role's name begins with <code>role:</code>, and that of a token user's ceiling with{' '}
+            <code>jwt:</code>. Any other name is a user who logs in with a password.
+          </p>
+        )}
+        {elsewhere && (
+          <div class="caution" role="alert" data-testid="conflict">
+            <p>
+              <strong>{name} was changed elsewhere while you were editing.</strong> Saving would
+              undo that. Press <i>Discard changes</i>, then edit the current rules.
+            </p>
+            <RuleDiff change={elsewhere} />
+          </div>
+        )}
+        {userKind(name) === 'user' && !isBinary && (
+          <PasswordField
+            label={user ? 'New password (replaces the current ones)' : 'Password'}
+            value={password}
+            onInput={(typed) => setDraft({ ...current, password: typed })}
           />
         )}
         {hasRows && <Choice label="Edit as" value={mode} options={MODES} onChange={setMode} />}
@@ -118,7 +143,9 @@ export function UserEditor(props: {
               autocapitalize="off"
               readOnly={isBinary}
               data-testid="rules"
-              onInput={(event) => setDraft({ name, text: event.currentTarget.value })}
+              onInput={(event) =>
+                setDraft({ ...current, text: event.currentTarget.value, rows: undefined })
+              }
             />
           </Field>
         )}
@@ -128,13 +155,16 @@ export function UserEditor(props: {
             Clients cannot log in as a role.
           </p>
         )}
+        {user?.name === session.user && (
+          <p class="quiet small">This is your own user. {OWN_ACCESS}</p>
+        )}
         {obstacle && <p class="warn">{obstacle}</p>}
         {hidden.length > 0 && (
           <p class="warn">
             Contains invisible characters: <code>{hidden.join(' ')}</code>
           </p>
         )}
-        {ruleWarnings(rules).map((warning) => (
+        {[...ruleWarnings(rules), ...(noLogin && name ? [noLogin] : [])].map((warning) => (
           <p key={warning} class="caution" data-testid="rule-warning">
             {warning}
           </p>
@@ -146,6 +176,7 @@ export function UserEditor(props: {
           {user && user.name !== 'default' && (
             <ActionButton
               needs="acl|deluser"
+              unless={user.name === session.user && OWN_ACCESS}
               class="danger apart"
               onClick={() => void act(() => deleteUser(session, user.name))}
             >
@@ -158,6 +189,7 @@ export function UserEditor(props: {
               onClick={({ currentTarget }) => {
                 currentTarget.form?.querySelector<HTMLElement>('[type=submit]')?.focus()
                 setDraft(undefined)
+                clear()
               }}
             >
               Discard changes
@@ -170,7 +202,11 @@ export function UserEditor(props: {
           )}
           <ActionButton
             needs="acl|setuser"
-            unless={obstacle || (user && text === initial.text && 'No changes')}
+            unless={
+              obstacle ||
+              (elsewhere && `${name} was changed elsewhere.`) ||
+              (user && text === initial.text && password === '' && 'No changes')
+            }
             class="primary"
             testId="save-user"
           >
@@ -183,10 +219,28 @@ export function UserEditor(props: {
 }
 
 function initialDraft(user: AclUser | undefined, original: AclUser | undefined): Draft {
-  if (user) return { name: user.name, text: user.rules.join('\n') }
-  if (!original) return { name: 'role:', text: NEW_RULES }
+  if (user) return { name: user.name, text: user.rules.join('\n'), password: '', base: user.rules }
+  if (!original) return { name: 'role:', text: NEW_RULES.role, password: '', base: undefined }
   const rules = original.rules.filter((rule) => !isPasswordRule(rule))
-  return { name: `${original.name}-copy`, text: rules.join('\n') }
+  return { name: `${original.name}-copy`, text: rules.join('\n'), password: '', base: undefined }
+}
+
+/** The password is shown, because the server keeps only its hash. */
+function PasswordField(props: {
+  readonly label: string
+  readonly value: string
+  readonly onInput: (password: string) => void
+}) {
+  const generate = (): void =>
+    props.onInput(hexText(crypto.getRandomValues(new Uint8Array(20))).replaceAll(' ', ''))
+  return (
+    <div class="fields">
+      <TextField {...props} wide isName placeholder="Copy it before you save" />
+      <button type="button" onClick={generate}>
+        Generate
+      </button>
+    </div>
+  )
 }
 
 /** A role as rows. The server turns the text into rows, since it knows categories and the order of rules. */
@@ -216,47 +270,10 @@ function RoleRows({
     <GrantRows
       rows={rows}
       onChange={(changed) =>
-        onChange({ name, rows: changed, text: [...kept, ...rulesOfRows(changed)].join('\n') })
+        onChange({ ...draft, rows: changed, text: [...kept, ...rulesOfRows(changed)].join('\n') })
       }
     />
   )
-}
-
-async function checkRules(
-  session: Session,
-  name: string,
-  rules: readonly string[],
-): Promise<CheckedRules> {
-  const checkable = checkableRules(name, rules)
-  if (checkable.length === 0) return { warnings: [], grants: [] }
-  return readCheck(await session.send(['RESPCAST', 'CHECK', ...checkable], 'refresh'))
-}
-
-/**
- * Compares rules by their effect. Where the server may not be asked, or cannot check a user's rules, they are compared as text.
- *
- * @throws {RespcastError} The server refuses the rules of a role.
- */
-async function changeOf(
-  session: Session,
-  name: string,
-  before: readonly string[],
-  after: readonly string[],
-): Promise<RuleChange> {
-  const isRole = userKind(name) === 'role'
-  try {
-    const [old, next] = await Promise.all([
-      checkRules(session, name, before),
-      checkRules(session, name, after),
-    ])
-    const change = compareGrants(old.grants, next.grants, isRole)
-    if (isRole) return change
-    const { added, removed } = compareRules(otherRules(before), otherRules(after))
-    return { added: [...added, ...change.added], removed: [...removed, ...change.removed] }
-  } catch (error) {
-    if (isRole && session.permissions.whyNot('respcast|check') === undefined) throw error
-    return compareRules(before, after)
-  }
 }
 
 /** Pause after which typing counts as finished. Milliseconds. */
@@ -285,70 +302,4 @@ function RuleCheck(props: { readonly name: string; readonly rules: readonly stri
       ))}
     </div>
   )
-}
-
-/**
- * Asks for confirmation, with the changes and the affected connections, then replaces the rules of a user.
- *
- * @returns Undefined if it was canceled.
- * @throws {RespcastError} As {@link Session.send}.
- */
-async function saveUser(
-  session: Session,
-  name: string,
-  rules: readonly string[],
-): Promise<Edit | undefined> {
-  // Somebody may have changed the user since the editor was opened, and saving replaces that too.
-  const users = session.permissions.whyNot('acl|list')
-    ? []
-    : readUsers(await session.send(['ACL', 'LIST']))
-  const before = users.find((user) => user.name === name)?.rules ?? []
-  const change = await changeOf(session, name, before, rules)
-  const command: Command = ['ACL', 'SETUSER', name, 'reset', ...rules]
-  const confirmed = await confirm({
-    title: `Save ${name}?`,
-    body: changeBody(await reach(session, name), consequence(name), change),
-    commands: [command],
-    action: 'Save',
-  })
-  if (!confirmed) return undefined
-  const warnings = await sendEdit(session, command)
-  announce(`${name} saved`)
-  return { name, warnings }
-}
-
-/**
- * Asks for confirmation, with the affected connections, then deletes a user.
- *
- * @returns Undefined if it was canceled.
- * @throws {RespcastError} As {@link Session.send}.
- */
-async function deleteUser(session: Session, name: string): Promise<Edit | undefined> {
-  const command: Command = ['ACL', 'DELUSER', name]
-  const confirmed = await confirm({
-    title: `Delete ${name}?`,
-    body: changeBody(await reach(session, name), DELETION[userKind(name)]),
-    commands: [command],
-    action: 'Delete',
-    isDanger: true,
-  })
-  if (!confirmed) return undefined
-  const warnings = await sendEdit(session, command)
-  announce(`${name} deleted`)
-  return { name, warnings }
-}
-
-function consequence(name: string): string {
-  return userKind(name) === 'user'
-    ? 'Connections with subscriptions that are no longer allowed will be closed immediately.'
-    : 'Connections are re-authorized immediately. Those with subscriptions that are no longer allowed will be closed.'
-}
-
-/** The affected connections; undefined if they cannot be determined, which does not prevent a change. */
-async function reach(session: Session, name: string): Promise<Affected | undefined> {
-  try {
-    return await affectedBy(session, name)
-  } catch {
-    return undefined
-  }
 }

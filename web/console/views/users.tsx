@@ -1,7 +1,7 @@
-import { useMemo, useState } from 'preact/hooks'
+import { useLayoutEffect, useMemo, useState } from 'preact/hooks'
 import { subjectOf } from '../../../shared/protocol/subject.ts'
 import { UserMatches } from '../components/access/user-matches.tsx'
-import { EditWarnings, type Edit } from '../components/edit-warnings.tsx'
+import { EditWarnings, useEdit } from '../components/edit-warnings.tsx'
 import type { Column } from '../components/table/data-table.tsx'
 import { Field, Form, TextField } from '../components/fields.tsx'
 import { FilteredTable } from '../components/table/filtered-table.tsx'
@@ -12,20 +12,22 @@ import { alternativesOf, readUsers } from '../model/access/acl-rules.ts'
 import type { AclUser } from '../model/access/acl-rules.ts'
 import { parseExplanation } from '../model/access/explanation.ts'
 import { readClients } from '../model/client-list.ts'
+import type { CommandSource } from '../model/command-log.ts'
 import { splitWords } from '../model/commands.ts'
 import { storedUserOf, tokenUserOf } from '../model/names.ts'
-import { countsOf, textOf } from '../model/reply.ts'
-import { useAction, useResource } from '../model/resource.ts'
+import { countsOf, recordOf, textOf } from '../model/reply.ts'
+import { useInquiry, useResource, USUAL_REFRESH_MS } from '../model/resource.ts'
 import { go, linkTo, route } from '../model/route.ts'
 import { sumCounts } from '../model/answers.ts'
 import { useSession, type Session } from '../model/session.ts'
 import { UserEditor } from './user-editor.tsx'
 import { announceOutcome } from '../model/messages.ts'
-import { ActionButton } from '../components/action-button.tsx'
+import { ActionButton, UnavailableNote } from '../components/action-button.tsx'
 import { UserLink } from '../components/links.tsx'
 import { useDraft } from '../model/draft.ts'
 
-const USAGE_REFRESH_MS = 5_000
+const NO_ACL_FILE =
+  'This server has no ACL file. Set aclfile, or keep users as user lines in the configuration.'
 
 /** @param usage Connections by name; undefined if they are not known. */
 const columnsOf = (usage: ReadonlyMap<string, number> | undefined): readonly Column<AclUser>[] => [
@@ -88,17 +90,23 @@ const columnsOf = (usage: ReadonlyMap<string, number> | undefined): readonly Col
 /** Users, roles for tokens, and ceilings: all of them are ACL users. */
 export function UsersView() {
   const session = useSession()
-  const [edit, setEdit] = useState<Edit>()
-  const resource = useResource(async (source) =>
-    readUsers(await session.send(['ACL', 'LIST'], source)),
+  const [edit, setEdit] = useEdit()
+  const resource = useResource(
+    async (source) => readUsers(await session.send(['ACL', 'LIST'], source)),
+    '',
+    USUAL_REFRESH_MS,
   )
+  const { value: whyNoSave } = useResource(async (source) => {
+    const path = recordOf(await session.send(['CONFIG', 'GET', 'aclfile'], source)).get('aclfile')
+    return textOf(path) === '' ? NO_ACL_FILE : undefined
+  })
   const { value: usage } = useResource(
     async (source) => {
       const answers = await session.fleet.askAll(['RESPCAST', 'USAGE'], source)
       return sumCounts(answers.map(({ reply }) => countsOf(reply)))
     },
     '',
-    USAGE_REFRESH_MS,
+    USUAL_REFRESH_MS,
   )
   const columns = useMemo(() => columnsOf(usage), [usage])
   const [filter, setFilter] = useState('')
@@ -107,10 +115,15 @@ export function UsersView() {
   const name = parameters.get('name')
   const edited = all.find((user) => user.name === name)
   const original = all.find((user) => user.name === parameters.get('clone'))
+  // An edit should start from the current rules.
+  useLayoutEffect(() => {
+    if (name !== null && resource.value) resource.refresh()
+  }, [name])
 
   const save = (): Promise<void> =>
     announceOutcome(async () => {
       await session.send(['ACL', 'SAVE'])
+      setEdit(undefined)
       return 'ACL file written'
     })
   return (
@@ -121,6 +134,7 @@ export function UsersView() {
           'ACL LIST',
           'RESPCAST USAGE',
           'ACL SAVE',
+          'RESPCAST IMPACT name rule ...',
           'RESPCAST CHECK rule ...',
           'ACL SETUSER name reset rule ...',
           'ACL DELUSER name',
@@ -128,13 +142,14 @@ export function UsersView() {
         ]}
       >
         <RefreshButton loading={resource.loading} onClick={resource.refresh} />
-        <ActionButton needs="acl|save" onClick={() => void save()}>
+        <ActionButton needs="acl|save" unless={whyNoSave} onClick={() => void save()}>
           Save to file
         </ActionButton>
         <ActionButton needs="acl|setuser" class="primary" onClick={() => go('users', { new: '' })}>
           New
         </ActionButton>
       </ViewHeader>
+      <UnavailableNote action="Save to file" reason={whyNoSave} />
       <EditWarnings edit={edit} onDismiss={() => setEdit(undefined)} />
       <MissingGateways />
       {name !== null && resource.value && !edited && (
@@ -144,6 +159,7 @@ export function UsersView() {
         resource={resource}
         filterLabel="Filter by name or rule"
         textsOf={(user) => [user.name, user.kind, ...user.rules]}
+        nameOf={(user) => user.name}
         onFilter={setFilter}
         note={<UserMatches filter={filter} />}
         label="Users and roles"
@@ -164,6 +180,7 @@ export function UsersView() {
             setEdit(saved)
             resource.refresh()
           }}
+          onConflict={resource.refresh}
           onClose={() => go('users')}
         />
       )}
@@ -188,15 +205,21 @@ async function dryRun(
   name: string,
   words: readonly string[],
   stored: readonly string[],
+  source: CommandSource,
 ): Promise<string> {
   // An operator who may not list the users can still ask about one.
   if (stored.includes(name) || (stored.length === 0 && !subjectOf(name))) {
-    return textOf(await session.send(['ACL', 'DRYRUN', name, ...words]))
+    return textOf(await session.send(['ACL', 'DRYRUN', name, ...words], source))
   }
   const user = tokenUserOf(name)
-  const [client] = readClients(await session.fleet.askAll(['RESPCAST', 'CLIENTS', 'USER', user]))
+  const [client] = readClients(
+    await session.fleet.askAll(['RESPCAST', 'CLIENTS', 'USER', user], source),
+  )
   if (!client) return `No user or role is named ${name}, and ${user} has no session to check.`
-  const reply = await session.fleet.find(['TOKEN', 'EXPLAIN', 'CLIENT', client.id, ...words])
+  const reply = await session.fleet.find(
+    ['TOKEN', 'EXPLAIN', 'CLIENT', client.id, ...words],
+    source,
+  )
   return parseExplanation(reply).allowed ? 'OK' : `The token of ${user} does not allow this.`
 }
 
@@ -205,18 +228,18 @@ function DryRunBox({ names }: { readonly names: readonly string[] }) {
   const session = useSession()
   const [name, setName] = useDraft('dry run name', '')
   const [text, setText] = useDraft('dry run text', '')
-  const [answer, setAnswer] = useState('')
-  const { error, run } = useAction()
-  const ask = (): void => {
-    setAnswer('')
-    void run(async () => {
-      setAnswer(await dryRun(session, storedUserOf(name, names) ?? name, splitWords(text), names))
-    })
-  }
+  const {
+    value: answer = '',
+    error,
+    ask,
+  } = useInquiry((words: readonly string[], source) =>
+    dryRun(session, storedUserOf(name, names) ?? name, words, names, source),
+  )
+  useLayoutEffect(() => ask(undefined), [name, text])
   return (
     <section class="card">
       <h2>Check command permissions</h2>
-      <Form class="fields" onSubmit={ask}>
+      <Form class="fields" onSubmit={() => ask(splitWords(text))}>
         <Field label="User">
           <input
             list="user-names"

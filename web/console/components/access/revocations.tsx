@@ -1,17 +1,19 @@
 import { undo } from '../../../../shared/operations/access-tasks.ts'
 import { showId } from '../../../../shared/base/id.ts'
 import type { RespValue } from '../../../../shared/protocol/resp/types.ts'
+import { sendChange } from '../../model/access/admin-commands.ts'
 import { effectOf, type Phrase } from '../../model/access/effect.ts'
 import {
   parseRevocation,
   type Restriction,
   type RevocationRow,
 } from '../../model/access/revocations.ts'
-import { announceOutcome, confirm } from '../../model/messages.ts'
+import { isStanding, standingLike } from '../../model/access/standing.ts'
+import { errorText } from '../../model/errors.ts'
+import { announce, announceFailure, confirm } from '../../model/messages.ts'
 import { listOf, textOf } from '../../model/reply.ts'
 import { useResource, type Resource } from '../../model/resource.ts'
 import { linkTo } from '../../model/route.ts'
-import { useServerTimeMs } from '../../model/server-time.ts'
 import { useSession } from '../../model/session.ts'
 import { ActionButton } from '../action-button.tsx'
 import { Panel } from '../channel/panel.tsx'
@@ -84,7 +86,7 @@ export function useRevocations({
 
 /** A revocation in words, with links. */
 export function EffectSentence({ restriction }: { readonly restriction: Restriction }) {
-  const { label, phrases } = effectOf(restriction, useServerTimeMs())
+  const { label, phrases } = effectOf(restriction, useSession().nowMs)
   return (
     <span class="effect">
       <span class="badge">{label}</span> {phrases.map(linked)}
@@ -102,41 +104,49 @@ function linked(phrase: Phrase) {
   )
 }
 
-/** Lifts a revocation, after a confirmation. */
+/** Lifts a revocation after a confirmation, together with its repeats, each of which would keep the user out. */
 export function UndoButton(props: { readonly row: RevocationRow; readonly onDone: () => void }) {
   const session = useSession()
   const id = showId(props.row.id)
   const lift = async (): Promise<void> => {
-    const command = undo(props.row.id)
+    const { row } = props
+    const alike = isStanding(row, session.nowMs) ? await standingLike(session, row) : []
+    const rows = [row, ...alike.filter((each) => each.id !== row.id)]
+    const commands = rows.map((each) => undo(each.id))
+    const ids = rows.map((each) => showId(each.id)).join(', ')
+    const ending = rows.length === 1 ? '' : 's'
     const confirmed = await confirm({
-      title: `Undo revocation ${id}?`,
+      title: `Undo revocation${ending} ${ids}?`,
       body: (
         <>
+          {rows.map((each) => (
+            <p key={each.id}>
+              <EffectSentence restriction={each} />
+            </p>
+          ))}
           <p>
-            <EffectSentence restriction={props.row} />
-          </p>
-          <p>
-            Undoing it restores this access, also for older tokens that have not expired. Other
+            This restores this access, also for older tokens that have not expired. Other
             revocations still apply.
           </p>
         </>
       ),
-      commands: [command],
+      commands,
       action: 'Undo',
     })
     if (!confirmed) return
-    await announceOutcome(async () => {
-      await session.send(command)
-      return `Revocation ${id} undone`
-    })
-    props.onDone()
+    const sent = await Promise.all(commands.map((command) => sendChange(session, command)))
+    announce(`Revocation${ending} ${ids} undone.`, sent.find(({ caveat }) => caveat)?.caveat)
   }
   return (
     <ActionButton
       needs="token|unrevoke"
       class="small"
       label={`Undo revocation ${id}`}
-      onClick={() => void lift()}
+      onClick={() =>
+        void lift()
+          .catch((error: unknown) => announceFailure(errorText(error)))
+          .then(props.onDone)
+      }
     >
       Undo
     </ActionButton>

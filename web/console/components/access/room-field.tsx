@@ -20,6 +20,7 @@ export function RoomField(props: {
       <TextField
         label="Room (exact channel name)"
         required
+        isName
         value={props.value}
         onInput={props.onInput}
       />

@@ -1,24 +1,32 @@
 import { useState } from 'preact/hooks'
+import { utf8Bytes } from '../../../../shared/base/bytes.ts'
+import { sendChange } from '../../model/access/admin-commands.ts'
 import { coverageOf, previewOf } from '../../model/access/affected.ts'
+import { endOf, standingLike, standingText } from '../../model/access/standing.ts'
 import { DURATIONS, type Task, type TaskInput } from '../../model/access/tasks.ts'
 import type { Command } from '../../model/commands.ts'
 import { plural } from '../../model/format.ts'
 import { announce } from '../../model/messages.ts'
-import { useAction, useResource } from '../../model/resource.ts'
+import { labelOf } from '../../model/reply.ts'
+import { useAction, useResource, USUAL_REFRESH_MS } from '../../model/resource.ts'
 import { useSession } from '../../model/session.ts'
 import { useSettled } from '../../model/settled.ts'
 import { ActionButton } from '../action-button.tsx'
+import { Sample } from '../affected.tsx'
 import { CommandList } from '../commands.tsx'
 import { Dialog } from '../dialog.tsx'
 import { Form, SelectField, TextField } from '../fields.tsx'
 import { Problem } from '../problem.tsx'
+import { EffectSentence } from './revocations.tsx'
 import { RoomField } from './room-field.tsx'
+
+const OUTLASTED = 'This would change nothing. To shorten it, undo it first.'
 
 interface TaskProps {
   readonly task: Task
   readonly user?: string
   readonly channel?: string
-  /** Also called after an error, because a revocation that is not confirmed may still apply. */
+  /** Also called after an error, because a revocation without a reply may still apply. */
   readonly onSent: () => void
 }
 
@@ -46,18 +54,30 @@ function TaskDialog(props: TaskProps & { readonly onClose: () => void }) {
   const send = (command: Command) => session.send(command)
   const [input, setInput] = useState<TaskInput>({ user, channel, seconds: 3600 })
   const change = (changed: Partial<TaskInput>): void => setInput((old) => ({ ...old, ...changed }))
-  const [isSending, setIsSending] = useState(false)
-  const { error, run } = useAction()
+  const { error, isRunning, run } = useAction()
   const lacksRoom = task.asksForRoom && input.channel === ''
 
   const counted = useSettled(input.channel)
-  const preview = useResource(async () => {
-    if (lacksRoom) return undefined
-    return previewOf(
-      session,
-      task.count?.(input) ?? (await task.command({ ...input, dryRun: true }, send)),
-    )
-  }, counted)
+  const preview = useResource(
+    async (source) => {
+      if (lacksRoom) return undefined
+      const dryRun =
+        task.count?.(input) ??
+        (await task.command({ ...input, dryRun: true }, (command) => session.send(command, source)))
+      return previewOf(session, dryRun, source)
+    },
+    counted,
+    USUAL_REFRESH_MS,
+  )
+  const denial = task.denial?.(input)
+  const { value: [earlier] = [] } = useResource(
+    async (source) => (denial && !lacksRoom ? standingLike(session, denial, source) : []),
+    counted,
+    USUAL_REFRESH_MS,
+  )
+  const endMs = session.nowMs + (input.seconds ?? Infinity) * 1000
+  const isOutlasted = counted === input.channel && earlier !== undefined && endOf(earlier) >= endMs
+  const named = { ...input, channel: labelOf(utf8Bytes(input.channel)) }
   const shown = useResource(
     async () => task.command(input, (command) => session.send(command, 'refresh')),
     useSettled(JSON.stringify(input)),
@@ -67,19 +87,17 @@ function TaskDialog(props: TaskProps & { readonly onClose: () => void }) {
     count === undefined ? 'all affected sessions' : plural(count, 'session') + coverageOf(session)
 
   const submit = async (): Promise<void> => {
-    setIsSending(true)
-    // Built again, so that a cutoff covers the tokens issued while the dialog was open.
     const isDone = await run(async () => {
-      await send(await task.command(input, send))
+      // Built again, so that a cutoff covers the tokens issued while the dialog was open.
+      const { caveat } = await sendChange(session, await task.command(input, send))
+      const standing = denial && (await standingText(session, denial))
+      announce(standing ?? `${task.outcome(named)}.`, caveat)
     })
-    setIsSending(false)
     props.onSent()
-    if (!isDone) return
-    announce(task.outcome(input))
-    props.onClose()
+    if (isDone) props.onClose()
   }
   return (
-    <Dialog title={`${task.label}: ${user || channel}`} onClose={props.onClose}>
+    <Dialog title={`${task.label}: ${user || named.channel}`} onClose={props.onClose}>
       <Form class="stack" onSubmit={() => void submit()}>
         {task.asksForRoom && (
           <RoomField
@@ -88,7 +106,7 @@ function TaskDialog(props: TaskProps & { readonly onClose: () => void }) {
             onInput={(room) => change({ channel: room })}
           />
         )}
-        {task.isTimed && (
+        {denial && (
           <SelectField
             label="Duration"
             value={String(input.seconds ?? '')}
@@ -96,9 +114,21 @@ function TaskDialog(props: TaskProps & { readonly onClose: () => void }) {
             onChange={(value) => change({ seconds: value === '' ? undefined : Number(value) })}
           />
         )}
-        <p class="caution" role="status" data-testid="task-effect">
-          {lacksRoom ? 'Choose a room.' : task.sentence(input, sessions)}
-        </p>
+        <div class="caution" role="status" data-testid="task-effect">
+          {earlier && (
+            <p>
+              Already in effect: <EffectSentence restriction={earlier} />
+            </p>
+          )}
+          <p>
+            {isOutlasted
+              ? OUTLASTED
+              : lacksRoom
+                ? 'Choose a room.'
+                : task.sentence(named, sessions)}
+          </p>
+        </div>
+        {user === '' && preview.value && <Sample affected={preview.value} />}
         <TextField
           label="Reason (for the audit log)"
           value={input.reason ?? ''}
@@ -117,7 +147,7 @@ function TaskDialog(props: TaskProps & { readonly onClose: () => void }) {
           </button>
           <ActionButton
             needs="token|revoke"
-            unless={isSending && 'Waiting for the reply'}
+            unless={isRunning ? 'Waiting for the reply' : isOutlasted && OUTLASTED}
             class="danger solid"
             testId="confirm"
           >

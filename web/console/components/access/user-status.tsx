@@ -44,9 +44,14 @@ export function UserStatus(props: {
       )}
       {value && !value.rejection && props.isOffline && (
         <p class="quiet" data-testid="last-login">
-          {value.seenAtMs !== undefined && `Last seen at ${showDate(value.seenAtMs)}.`} A login
-          whose signature cannot be verified has no known user, and appears only under{' '}
-          <a href={linkTo('audit', { feed: 'refusals' })}>Denials</a>.
+          {value.seenAtMs === undefined ? (
+            <>
+              A login whose signature cannot be verified has no known user, and appears only under{' '}
+              <a href={linkTo('audit', { feed: 'refusals' })}>Denials</a>.
+            </>
+          ) : (
+            `Last seen at ${showDate(value.seenAtMs)}.${value.ending && ` The session ended: ${value.ending}.`}`
+          )}
         </p>
       )}
       <RevocationPanel

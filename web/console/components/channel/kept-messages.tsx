@@ -4,9 +4,16 @@ import type { Link } from '../../../../shared/operations/operation.ts'
 import { readKeptPage, type KeptMessage } from '../../model/channel/kept.ts'
 import type { HistoryRule } from '../../model/channel/rules.ts'
 import type { Command } from '../../model/commands.ts'
-import { plural, showBytes, showDate, showPayload, showSeconds } from '../../model/format.ts'
+import {
+  plural,
+  showBytes,
+  showDate,
+  showPayload,
+  showSeconds,
+  showTime,
+} from '../../model/format.ts'
 import { announceOutcome, confirm } from '../../model/messages.ts'
-import { labelOf, numberOf } from '../../model/reply.ts'
+import { labelOf, numberOf, wholeCharacters } from '../../model/reply.ts'
 import { useResource } from '../../model/resource.ts'
 import { useSession } from '../../model/session.ts'
 import { ActionButton } from '../action-button.tsx'
@@ -29,8 +36,10 @@ export function KeptMessages(props: {
   const pages = usePages()
   const before = pages.cursor === undefined ? [] : ['BEFORE', pages.cursor]
   const { value, error, loading, refresh } = useResource(
-    async (source) =>
-      readKeptPage(await session.send(['RESPCAST', 'MESSAGES', channel, ...before], source)),
+    async (source) => ({
+      ...readKeptPage(await session.send(['RESPCAST', 'MESSAGES', channel, ...before], source)),
+      atMs: Date.now(),
+    }),
     pages.cursor,
   )
   const reload = (): void => {
@@ -96,7 +105,8 @@ export function KeptMessages(props: {
     >
       <p class="quiet small">
         The rule <code>{rule.pattern}</code> keeps up to {plural(rule.count, 'message')} and{' '}
-        {showBytes(rule.bytes)} for {showSeconds(rule.ageSeconds)}. Press Refresh to see new ones.
+        {showBytes(rule.bytes)} for {showSeconds(rule.ageSeconds)}.
+        {value && ` This is the history at ${showTime(value.atMs)}. Press Refresh to update it.`}
       </p>
       <Problem error={error} />
       {messages.length > 0 ? (
@@ -147,24 +157,16 @@ function Entry(props: { readonly message: KeptMessage; readonly children: Compon
           {bytes > payload.length && `, truncated to ${plural(payload.length, 'byte')}`}
         </span>
       </p>
-      <Payload text={showPayload(wholeCharacters(message), 'auto')} />
+      <Payload text={showPayload(wholeCharacters(message.payload, message.bytes), 'auto')} />
       {children}
     </li>
   )
 }
 
-/** Drops a UTF-8 character that the truncation may have split, which would turn the whole text into hex. */
-function wholeCharacters({ payload, bytes }: KeptMessage): Uint8Array {
-  if (bytes === payload.length) return payload
-  const last = payload.findLastIndex((byte) => (byte & 0xc0) !== 0x80)
-  const isMultiByte = last >= payload.length - 3 && (payload[last] ?? 0) >= 0xc0
-  return isMultiByte ? payload.subarray(0, last) : payload
-}
-
 function DeleteConsequences({ message }: { readonly message: KeptMessage }) {
   return (
     <>
-      <Payload text={showPayload(wholeCharacters(message), 'auto')} />
+      <Payload text={showPayload(wholeCharacters(message.payload, message.bytes), 'auto')} />
       <p>This deletes the message from the history, on all gateways. You cannot undo it.</p>
       <p>Pages that have already received it are not notified, and keep showing it.</p>
     </>

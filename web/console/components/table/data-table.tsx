@@ -38,6 +38,8 @@ export interface TableProps<Row> {
   readonly columns: readonly Column<Row>[]
   /** Initial sorting. */
   readonly initialSorting?: Sorting
+  /** Rows of a lower rank come first, until the operator chooses a sorting. */
+  readonly rank?: ((row: Row) => number) | undefined
   readonly selection?: Selection
   /** Wraps long text instead of truncating it. Phones have no tooltips, so text always wraps there. */
   readonly wraps?: boolean
@@ -56,13 +58,15 @@ export function DataTable<Row>(props: TableProps<Row>) {
   const { columns, selection } = props
   const id = useId()
   const scroller = useRef<HTMLDivElement>(null)
-  const [sorting, setSorting] = useState(props.initialSorting)
+  const [chosen, setSorting] = useState<Sorting>()
+  const sorting = chosen ?? props.initialSorting
+  const rank = chosen ? undefined : props.rank
   const [wanted, setWanted] = useState<{ index: number; key: string | undefined }>()
 
-  const rows = useMemo(
-    () => sortRows(props.rows, columns.find(({ key }) => key === sorting?.key)?.value, sorting),
-    [props.rows, columns, sorting],
-  )
+  const rows = useMemo(() => {
+    const by = columns.find(({ key }) => key === sorting?.key)?.value
+    return sortRows(sortRows(props.rows, by, sorting), rank, { key: '', descending: false })
+  }, [props.rows, columns, chosen])
   // The active row keeps its identity while a live list changes. If it goes, the next one takes its place.
   const active = useMemo(() => {
     if (!wanted) return -1

@@ -1,17 +1,19 @@
 import type { ComponentChildren } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import type { Resource } from '../../model/resource.ts'
-import { matchesFilter } from '../../model/table.ts'
+import { matchesFilter, rankOf } from '../../model/table.ts'
 import { DataTable } from './data-table.tsx'
 import type { TableProps } from './data-table.tsx'
 import { Problem } from '../problem.tsx'
 
 /** Properties of a table with a filter. */
-interface FilteredTableProps<Row> extends Omit<TableProps<Row>, 'rows'> {
+interface FilteredTableProps<Row> extends Omit<TableProps<Row>, 'rows' | 'rank'> {
   readonly resource: Resource<readonly Row[]>
   readonly filterLabel: string
   /** The texts of a row that the filter searches. Must be a stable or pure function. Left out if the server filters. */
   readonly textsOf?: (row: Row) => readonly string[]
+  /** Rows whose name matches the filter come before those that match elsewhere. */
+  readonly nameOf?: (row: Row) => string
   /** A further condition on rows. Must be a stable function. */
   readonly where?: (row: Row) => boolean
   readonly onFilter?: (filter: string) => void
@@ -31,6 +33,7 @@ export function FilteredTable<Row>(props: FilteredTableProps<Row>) {
     resource,
     filterLabel,
     textsOf,
+    nameOf,
     where,
     tableKey,
     choice,
@@ -69,7 +72,13 @@ export function FilteredTable<Row>(props: FilteredTableProps<Row>) {
       </div>
       <Problem error={error} />
       {note}
-      <DataTable key={tableKey} {...table} rows={rows} empty={loading ? 'Loading ...' : empty} />
+      <DataTable
+        key={tableKey}
+        {...table}
+        rows={rows}
+        rank={nameOf && filter.trim() ? (row) => rankOf(filter, nameOf(row)) : undefined}
+        empty={loading ? 'Loading ...' : empty}
+      />
     </>
   )
 }

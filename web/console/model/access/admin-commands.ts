@@ -1,5 +1,6 @@
 import type { RespValue } from '../../../../shared/protocol/resp/types.ts'
 import type { Command } from '../commands.ts'
+import { errorText, isApplied } from '../errors.ts'
 import { fieldsOf, listOf, recordOf, textOf } from '../reply.ts'
 
 /** An entry of RESPCAST AUDIT COMMANDS. */
@@ -34,6 +35,24 @@ export function readAdminCommands(reply: RespValue): AdminCommand[] {
 }
 
 /**
+ * Sends a change. Some error replies mean that it was made: reporting those as failures would invite a second one.
+ *
+ * @returns The reply, or else a sentence about where the change is missing.
+ * @throws {RespcastError} The change was not made, or that is unknown.
+ */
+export async function sendChange(
+  session: { send(command: Command): Promise<RespValue> },
+  command: Command,
+): Promise<{ readonly reply?: RespValue; readonly caveat: string }> {
+  try {
+    return { reply: await session.send(command), caveat: '' }
+  } catch (error) {
+    if (!isApplied(error)) throw error
+    return { caveat: errorText(error) }
+  }
+}
+
+/**
  * Sends an edit of a user or directive.
  *
  * @returns The server's warnings about it, which are only in the audit log because the reply is that of Redis.
@@ -43,7 +62,7 @@ export async function sendEdit(
   session: { readonly user: string; send(command: Command): Promise<RespValue> },
   command: Command,
 ): Promise<readonly string[]> {
-  await session.send(command)
+  const { caveat } = await sendChange(session, command)
   const entries = await session
     .send(['RESPCAST', 'AUDIT', 'COMMANDS', 'COUNT', '20'])
     .then(readAdminCommands, () => [])
@@ -51,5 +70,5 @@ export async function sendEdit(
     ({ by, words }) =>
       by === session.user && command.slice(0, 3).every((word, at) => word === words[at]),
   )
-  return own?.warnings ?? [UNKNOWN]
+  return [...(caveat ? [caveat] : []), ...(own?.warnings ?? [UNKNOWN])]
 }

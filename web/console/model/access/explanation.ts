@@ -3,6 +3,7 @@ import { showId } from '../../../../shared/base/id.ts'
 import type { RespValue } from '../../../../shared/protocol/resp/types.ts'
 import { alternativesOf, splitRules } from './acl-rules.ts'
 import type { Alternative } from './acl-rules.ts'
+import type { CommandSource } from '../command-log.ts'
 import type { Command } from '../commands.ts'
 import { fieldsOf } from '../reply.ts'
 
@@ -33,12 +34,13 @@ export interface Explanation {
 /** Sends TOKEN EXPLAIN: about a connection to the gateway that has it, about a token to this one. */
 export function sendExplain(
   sender: {
-    readonly fleet: { find(command: Command): Promise<RespValue> }
-    send(command: Command): Promise<RespValue>
+    readonly fleet: { find(command: Command, source?: CommandSource): Promise<RespValue> }
+    send(command: Command, source?: CommandSource): Promise<RespValue>
   },
   command: Command,
+  source?: CommandSource,
 ): Promise<RespValue> {
-  return command[2] === 'CLIENT' ? sender.fleet.find(command) : sender.send(command)
+  return command[2] === 'CLIENT' ? sender.fleet.find(command, source) : sender.send(command, source)
 }
 
 /** Reads the reply of TOKEN EXPLAIN. */

@@ -43,6 +43,10 @@ export interface Gateway {
 export interface WatchedGateway extends Gateway {
   /** For so long it has not applied what another one has; 0 if it has applied everything. */
   readonly behindMs: number
+  /** It was asked for its state, and did not answer. */
+  readonly isSilent?: true
+  /** Reasons why it is not ready; undefined unless it has answered. */
+  readonly problems?: readonly string[]
 }
 
 /** Reads the reply of RESPCAST NODES. */
@@ -144,13 +148,8 @@ export function warningsOf(gateways: readonly WatchedGateway[]): readonly string
   const self = gateways.find(({ isSelf }) => isSelf)
   for (const gateway of gateways) {
     const { name, isSelf, isFenced, behindMs, digests } = gateway
-    if (isFenced) {
-      fenced.push(
-        isSelf
-          ? 'This gateway is fenced: it cannot serve clients until it has synced revocations.'
-          : `${name} is fenced or down: its lease has expired and it is not delivering messages.`,
-      )
-    }
+    const trouble = troubleOf(gateway, self)
+    if (trouble !== undefined) fenced.push(trouble)
     if (isLate(gateway)) {
       const span = showSeconds(behindMs / 1000)
       late.push(
@@ -181,6 +180,31 @@ export function warningsOf(gateways: readonly WatchedGateway[]): readonly string
   return [...fenced, ...late, ...overridden, ...different, ...gateways.flatMap(clockWarning)]
 }
 
+/** A gateway that is cut off from the upstream hears nothing of the others, and sees their leases run out. */
+function isUnknown({ isSelf, isSilent, isFenced }: WatchedGateway, self?: WatchedGateway): boolean {
+  const isCutOff = self?.isFenced === true || Boolean(self?.problems?.length)
+  return !isSelf && isCutOff && (isSilent === true || isFenced)
+}
+
+/** Says why a gateway does not serve. */
+function troubleOf(gateway: WatchedGateway, self: WatchedGateway | undefined): string | undefined {
+  const { name, isSelf, isFenced, isSilent, isDraining, problems = [] } = gateway
+  const who = isSelf ? 'This gateway' : name
+  if (isUnknown(gateway, self))
+    return `The state of ${name} is unknown: it cannot be reached while this gateway is not ready.`
+  if (isFenced && isSelf) {
+    const cause = problems.length > 0 ? ` Cause: ${problems.join('; ')}.` : ''
+    return `This gateway is fenced: it cannot serve clients until it has synced revocations.${cause}`
+  }
+  if (isFenced)
+    return `${name} is fenced or down: its lease has expired and it is not delivering messages.`
+  if (isSilent)
+    return `${name} is not responding: it is down, overloaded or cut off from the upstream.`
+  return problems.length > 0 && !isDraining
+    ? `${who} is not ready: ${problems.join('; ')}.`
+    : undefined
+}
+
 function differingUsersWarning({ name, differingUsers, differingCount }: Gateway): string[] {
   if (differingCount === 0) return []
   const more = differingCount - differingUsers.length
@@ -201,21 +225,33 @@ function clockWarning({ name, clockSkewMs }: Gateway): string[] {
   ]
 }
 
+export const UNKNOWN_STATE = { text: 'unknown', rank: 'warn' } as const
+
+/** Reports whether a gateway's figures are current, and not those of its last heartbeat. */
+export function isHeard({ isSelf, isFenced, isSilent }: WatchedGateway): boolean {
+  return isSelf || !(isFenced || isSilent)
+}
+
 /** State of a gateway in words, and whether it is good. */
-export function stateOf(gateway: WatchedGateway): {
+export function stateOf(
+  gateway: WatchedGateway,
+  self?: WatchedGateway,
+): {
   readonly text: string
   readonly rank: 'good' | 'warn' | 'bad'
 } {
+  if (isUnknown(gateway, self)) return UNKNOWN_STATE
   if (gateway.isFenced) return { text: 'fenced', rank: 'bad' }
+  if (gateway.isSilent) return { text: 'no response', rank: 'bad' }
   if (isLate(gateway)) return { text: 'lagging', rank: 'bad' }
   if (gateway.isDraining) return { text: 'draining', rank: 'warn' }
+  if (gateway.problems?.length) return { text: 'not ready', rank: 'bad' }
   return { text: 'serving', rank: 'good' }
 }
 
 /** All gateways together: `3 gateways, 1,204 clients, 1,190 sessions`. */
-export function totalsOf(gateways: readonly Gateway[]): string {
-  // The counts of a gateway without a lease are those of its last heartbeat.
-  const current = gateways.filter(({ isSelf, isFenced }) => isSelf || !isFenced)
+export function totalsOf(gateways: readonly WatchedGateway[]): string {
+  const current = gateways.filter(isHeard)
   const sum = (key: 'clients' | 'sessions'): number =>
     current.reduce((total, { [key]: count }) => total + count, 0)
   return [

@@ -1,23 +1,20 @@
-import { expect, test } from 'vitest'
-import { affectedBy } from '../../../../../../web/console/model/access/affected.ts'
+import { expect, test, vi } from 'vitest'
+import { impactOf } from '../../../../../../web/console/model/access/affected.ts'
 
-/** A fleet in which no client is logged in as the ceiling itself. */
-function sessionWith(usage) {
-  const askAll = async ([, name]) =>
-    (name === 'USAGE' ? await usage() : [['fields', [], 'rows', []]]).map((reply) => ({ reply }))
-  return { fleet: { askAll } }
-}
-
-test('adds up the sessions under a ceiling on all gateways', async () => {
-  const session = sessionWith(() => [
-    ['browsers', 2],
-    ['admin', 1],
-    ['browsers', 3],
-  ])
-  expect(await affectedBy(session, 'browsers')).toEqual({ count: 5, sample: [] })
+test('adds up the gateways, and sends them no password', async () => {
+  const askAll = vi.fn<() => Promise<unknown>>(async () =>
+    [2, 3].map((closed) => ({ reply: ['kept', 1, 'closed', closed, 'unsubscribed', 0] })),
+  )
+  expect(await impactOf({ fleet: { askAll } }, 'job', ['on', '>word', '#ab', '&a'])).toEqual({
+    kept: 2,
+    closed: 5,
+    unsubscribed: 0,
+    sample: [],
+  })
+  expect(askAll).toHaveBeenCalledWith(['RESPCAST', 'IMPACT', 'job', 'reset', 'on', '&a'])
 })
 
 test('does not report 0 if it may not count them', async () => {
-  const session = sessionWith(() => Promise.reject(new Error('NOPERM')))
-  await expect(affectedBy(session, 'browsers')).rejects.toThrow('NOPERM')
+  const askAll = () => Promise.reject(new Error('NOPERM'))
+  expect(await impactOf({ fleet: { askAll } }, 'browsers')).toBeUndefined()
 })

@@ -19,7 +19,7 @@ test.each([
   expect((await task.command(INPUT, send)).join(' ')).toBe(`TOKEN REVOKE ${words}`)
   const sentence = task.sentence(INPUT, '2 sessions')
   expect(sentence).toContain('2 sessions')
-  expect(sentence.includes('for 1 hour')).toBe(task.isTimed)
+  expect(sentence.includes('for 1 hour')).toBe(task.denial !== undefined)
 })
 
 test('the server accepts the dry run of the shortest ban', async () => {
