@@ -6,7 +6,7 @@ import { connect } from 'node:net'
 import { onTestFinished } from 'vitest'
 
 /** A platform's proxy. It appends the client's address to X-Forwarded-For, and sends new requests to `target`. */
-export async function startRouter(tls?) {
+export async function startRouter(tls?, onEnd = onTestFinished) {
   const router = { url: '', port: 0, target: 0 }
   const headersOf = ({ headers, socket }) => ({
     ...headers,
@@ -38,7 +38,7 @@ export async function startRouter(tls?) {
     socket.pipe(out).pipe(socket)
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
-  onTestFinished(() => server.close().closeAllConnections())
+  onEnd(() => server.close().closeAllConnections())
   router.port = server.address().port
   router.url = `${tls ? 'https' : 'http'}://127.0.0.1:${router.port}`
   return router

@@ -1,0 +1,3 @@
+import { describeConsole } from './suite.ts'
+
+describeConsole('one port')
