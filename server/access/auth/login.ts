@@ -142,6 +142,9 @@ const NO_DEFAULT_BACKEND =
 const NO_AUTH_IN_EXEC =
   'ERR AUTH inside MULTI is not allowed after too many failed logins from this address'
 
+/** Names that clients send when they have only a password: `default` in HELLO, and an empty one for `redis://:secret@host`. */
+const IMPLIED_USERS = ['default', '']
+
 const NO_PASSWORD_CONFIGURED = errorLine(
   'ERR',
   'AUTH <password> called without any password configured for the default user. ' +
@@ -302,19 +305,23 @@ export class Login {
   }
 
   /**
-   * Reads `user password`, `jwt token`, or one argument, which is the default user's password or else a token.
+   * Reads `user password`, `jwt token`, or a secret without a user, which is the default user's password or else a token.
    *
    * @param user Undefined for one argument.
    */
   read(user: string | undefined, secret: string): Credentials {
     const { authenticator, users } = this.#parts
     if (user === 'jwt' && authenticator.enabled) return { kind: 'token', token: secret }
-    if (user !== undefined) return { kind: 'password', user, password: secret }
-    const isOpen = users.default.noPassword
-    const isPassword = !isOpen && passwordLogsIn(users.default, secret)
-    if (!isPassword && authenticator.looksLikeToken(secret)) return { kind: 'token', token: secret }
-    if (isOpen) return { kind: 'none', error: NO_PASSWORD_CONFIGURED }
-    return { kind: 'password', user: 'default', password: secret }
+    const name = user ?? 'default'
+    if (IMPLIED_USERS.includes(name) && authenticator.looksLikeToken(secret)) {
+      const named = users.get(name)
+      // `nopass` accepts any password, and would give the token's holder that user's permissions.
+      const isPassword = !named?.noPassword && passwordLogsIn(named, secret)
+      if (!isPassword) return { kind: 'token', token: secret }
+    }
+    if (user === undefined && users.default.noPassword)
+      return { kind: 'none', error: NO_PASSWORD_CONFIGURED }
+    return { kind: 'password', user: name, password: secret }
   }
 
   /**

@@ -316,6 +316,7 @@ describe('AUTH with a token', () => {
   test.each([
     ['AUTH jwt', ['AUTH', 'jwt', tokenFor(GRANTS)]],
     ['one-argument AUTH', ['AUTH', tokenFor(GRANTS)]],
+    ['AUTH default', ['AUTH', 'default', tokenFor(GRANTS)]],
     ['HELLO', ['HELLO', '3', 'AUTH', 'jwt', tokenFor(GRANTS)]],
   ])('may not wait for EXEC: %s', (_name, args) => {
     const client = new TestCore().connect()
@@ -340,6 +341,52 @@ describe('AUTH with a token', () => {
     const server = new TestCore({ 'jwt-issuer': '' })
     expect(server.connect().send('AUTH', 'jwt', tokenFor(GRANTS))).toBe(WRONG_PASSWORD)
   })
+})
+
+describe.each([
+  ['AUTH default', ['AUTH', 'default']],
+  ['HELLO 3 AUTH default', ['HELLO', '3', 'AUTH', 'default']],
+  ['AUTH with an empty name', ['AUTH', '']],
+])('A token as the password of %s', (_name, words) => {
+  test.each(['resetpass >pw', 'nopass', 'off'])(
+    'logs in as its own user if the default user is %s',
+    async (rules) => {
+      const server = new TestCore()
+      server.setUser('default', rules)
+      for (const [, options] of CONNECTIONS) {
+        const client = server.connect(options)
+        await client.sendAndWait(...words, tokenFor(GRANTS))
+        expect(whoIs(client)).toBe('jwt:42')
+      }
+      expect(server.connect().send('PING')).toBe(rules === 'nopass' ? '+PONG\r\n' : NO_AUTH)
+    },
+  )
+
+  test('is a password if that user has it', () => {
+    const server = withPassword()
+    const name = words.at(-1)
+    server.setUser(name, `on resetpass >${OTHER}`)
+    const client = server.connect()
+    client.send(...words, OTHER)
+    expect(whoIs(client)).toBe(name)
+  })
+
+  test('is rejected, logged and throttled as a token, even without a default password', async () => {
+    const server = new TestCore()
+    server.setUser('u', 'on >pw')
+    const client = server.connect()
+    for (let failures = 0; failures < 10; failures++)
+      expect(await client.sendAndWait(...words, EXPIRED)).toBe('-WRONGPASS token expired\r\n')
+    expect(client.send('ACL', 'LOG')).toMatch(/count\r\n:10\r\n.*username\r\n\$3\r\njwt\r\n/s)
+    for (const args of [['MULTI'], ['AUTH', 'u', 'pw']]) client.send(...args)
+    expect(client.send('EXEC')).toContain('too many failed logins')
+  })
+})
+
+test('a token is a wrong password for a user with a name of its own', () => {
+  const server = withPassword()
+  server.setUser('u', 'on >pw')
+  expect(server.connect().send('AUTH', 'u', tokenFor(GRANTS))).toBe(WRONG_PASSWORD)
 })
 
 describe('HELLO with a token', () => {
