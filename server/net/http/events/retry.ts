@@ -12,7 +12,8 @@ const TEMPORARY: Readonly<Record<number, CodedCause>> = {
 /** Of every response that is an event stream. */
 export const EVENT_HEADERS = {
   'content-type': 'text/event-stream; charset=utf-8',
-  'cache-control': 'no-store',
+  // Without `no-transform`, a proxy that compresses holds events back until it has a full block.
+  'cache-control': 'no-store, no-transform',
   // nginx would collect events otherwise.
   'x-accel-buffering': 'no',
   'x-content-type-options': 'nosniff',

@@ -75,7 +75,7 @@ describe('GET /events', () => {
     expect(source.status).toBe(200)
     expect(source.headers).toMatchObject({
       'content-type': 'text/event-stream; charset=utf-8',
-      'cache-control': 'no-store',
+      'cache-control': 'no-store, no-transform',
       'x-accel-buffering': 'no',
       connection: 'close',
     })
