@@ -1,4 +1,4 @@
-import type { Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
 import { parseCloseReason } from '../../../shared/protocol/close-codes.ts'
 import { RespReader } from '../../../shared/protocol/resp/reader.ts'
 import { isError, isPush, type RespValue } from '../../../shared/protocol/resp/types.ts'
@@ -43,7 +43,7 @@ const TOKEN_FIELDS: Readonly<Record<string, readonly string[]>> = {
  * The response ends with the connection and needs no chunked encoding, so shared segments are written unchanged.
  */
 export class EventSink extends SocketSink implements CallerSink {
-  readonly #socket: Socket
+  readonly #socket: Duplex
   #isOpen = false
   #isOver = false
   /** A write that waits until the stream is opened. */
@@ -51,8 +51,8 @@ export class EventSink extends SocketSink implements CallerSink {
   /** Gets error replies, and the end of a client whose stream was never opened. */
   listener: CallerSink['listener']
 
-  /** @param socket Carries the response, which has no end but the connection's. */
-  constructor(socket: Socket) {
+  /** @param socket Carries the response, and ends with it: an HTTP/1 connection, or an HTTP/2 stream. */
+  constructor(socket: Duplex) {
     super(socket)
     this.#socket = socket
   }

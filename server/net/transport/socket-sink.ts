@@ -1,4 +1,4 @@
-import type { Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
 import type { Scheduler } from '../../foundation/base/scheduler.ts'
 import type { Sink, WebSocketClose, Writer } from '../../core/delivery/sink.ts'
 
@@ -13,7 +13,7 @@ const NOTHING = Buffer.alloc(0)
 export class SocketSink implements Sink {
   readonly framed: boolean = false
   writer: Writer | undefined
-  readonly #socket: Socket
+  readonly #socket: Duplex
   readonly #scheduler: Scheduler | undefined
   #pendingBytes = 0
 
@@ -21,7 +21,7 @@ export class SocketSink implements Sink {
    * @param scheduler Defers the teardown in {@link terminate}, which is most of the cost of ending a session. Without it the
    *   socket is destroyed within the call.
    */
-  constructor(socket: Socket, scheduler?: Scheduler) {
+  constructor(socket: Duplex, scheduler?: Scheduler) {
     this.#socket = socket
     this.#scheduler = scheduler
   }
@@ -37,7 +37,7 @@ export class SocketSink implements Sink {
     const last = buffers.length - 1
     let isWaiting = false
     if (last > 0) socket.cork()
-    for (let i = 0; i < last; i++) socket.write(buffers[i] as Buffer)
+    for (let i = 0; i < last; i++) socket.write(buffers[i])
     // TLS never completes a write within the call, and a separate empty write for the callback would cost almost as much again.
     socket.write(buffers[last] ?? NOTHING, () => {
       if (isWaiting) this.#taken()

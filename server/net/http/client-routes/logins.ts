@@ -12,6 +12,7 @@ import { NO_PASSWORD, TOO_MANY_FAILURES } from '../api/access.ts'
 import { authenticate, NO_AUTH } from '../access/authenticate.ts'
 import { basicOf } from '../access/credentials.ts'
 import { refusalOfRate, rejectionRefusal, tokenOf, type Entrance } from '../access/entrance.ts'
+import { carrierOf } from '../events/carrier.ts'
 import { warnOfSharedAddress } from '../proxy/shared-address.ts'
 import { DISCONNECTED, failureOf, failureOfLine, type Failure, isFailure } from '../failure.ts'
 import type { HttpHost } from '../http-host.ts'
@@ -136,7 +137,7 @@ export class Logins {
     } as const
     if (isBackend) return connectBackend(core, peer)
     if (!isStream) return connectCaller(core, peer)
-    const caller = connectCaller(core, peer, new EventSink(socket))
+    const caller = connectCaller(core, peer, new EventSink(carrierOf(request.raw)))
     core.admission.joined(caller.client, ip)
     warnOfSharedAddress(caller.client, request, this.#entrance)
     return caller

@@ -1,4 +1,4 @@
-import { Socket } from 'node:net'
+import { Duplex } from 'node:stream'
 import { isError } from '../../../../shared/protocol/resp/types.ts'
 import type { Caller } from '../../transport/caller.ts'
 import { EventSink } from '../../transport/event-sink.ts'
@@ -6,6 +6,7 @@ import { EventStream, type EventStreamHost } from '../../transport/event-stream.
 import type { KeepAlive } from '../../transport/keep-alive.ts'
 import type { ClientRoute, Exchange } from '../client-routes/route.ts'
 import { closedRefusal, type Entrance } from '../access/entrance.ts'
+import { carrierOf } from './carrier.ts'
 import { EVENT_HEADERS } from './retry.ts'
 import { badRequest, failureOf, failureOfReply, type Failure } from '../failure.ts'
 import { readFollows } from '../history/follow-query.ts'
@@ -14,6 +15,7 @@ import type { HttpHost } from '../http-host.ts'
 import { EVENTS } from '../openapi.ts'
 import { percentDecoded } from '../percent.ts'
 import { presenceComments, readWatches } from '../presence/stream.ts'
+import { withHeaders } from '../reply-headers.ts'
 
 /** Time after which an EventSource comes back by itself, in ms; the close event of a stream may say otherwise. */
 const RETRY_MS = 3_000
@@ -117,36 +119,37 @@ async function serve(
   { commands, isFollowing, reportsProgress }: StreamRequest,
   { request, reply, caller }: Exchange,
 ): Promise<Failure | undefined> {
-  const { socket, httpVersionMajor } = request.raw
+  const { socket } = request.raw
+  const carrier = carrierOf(request.raw)
   const { client } = caller
   const { sink } = client.output
-  // Events are written to the socket. Under `inject` and HTTP/2 a request has none of its own.
-  if (!(sink instanceof EventSink && socket instanceof Socket && httpVersionMajor === 1)) {
-    return badRequest('an event stream requires HTTP/1.1')
+  // Events bypass the response object, and under `inject` there is nothing else.
+  if (!(sink instanceof EventSink && carrier instanceof Duplex)) {
+    return badRequest('an event stream requires a real connection')
   }
   const join = (): Promise<Failure | undefined> => subscribe(caller, commands)
   const failure = await (tracing?.step('subscribe', request, join) ?? join())
   if (failure) return failure
   const { raw } = reply
   reply.hijack()
-  for (const [name, value] of Object.entries({ ...reply.getHeaders(), ...EVENT_HEADERS })) {
+  for (const [name, value] of Object.entries(withHeaders(reply, EVENT_HEADERS).getHeaders())) {
     if (value !== undefined) raw.setHeader(name, value)
   }
   // The end of the connection ends the stream: chunks would need a header of their own for each client.
   raw.removeHeader('transfer-encoding')
   // Left alone, the runtime corks the socket until the next tick, and events, which bypass its stream, would overtake the head.
-  socket.cork()
+  carrier.cork()
   raw.writeHead(200)
   const comments = presenceComments(client, core.presence)
   raw.write(`retry: ${RETRY_MS}\n${isFollowing ? FOLLOWING : ''}${comments}\n`)
-  socket.uncork()
-  socket.setTimeout(0)
-  socket.setNoDelay(true)
+  carrier.uncork()
+  // An HTTP/2 connection also carries the application's requests, so it keeps its settings.
+  if (carrier === socket) socket.setTimeout(0).setNoDelay(true)
   waiting?.release(socket)
   tracing?.endRequest(request, reply)
   const stream = new EventStream(core, client, sink)
   stream.reportsProgress = reportsProgress
-  socket.once('close', keepAlive.remove.bind(keepAlive, stream))
+  carrier.once('close', keepAlive.remove.bind(keepAlive, stream))
   stream.open(keepAlive)
   return undefined
 }

@@ -223,7 +223,7 @@ describe('Under inject', () => {
     await embedIn(app)
     const answer = await app.inject({ url: '/events?channel=a', headers: BEARER })
     expect(answer.json()).toEqual({
-      error: { code: 'BADREQUEST', message: 'an event stream requires HTTP/1.1' },
+      error: { code: 'BADREQUEST', message: 'an event stream requires a real connection' },
     })
   })
 })

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { readdirSync, readFileSync, rmSync } from 'node:fs'
 import { createServer, request } from 'node:http'
-import { createSecureServer } from 'node:http2'
+import { connect as connectHttp2, createSecureServer } from 'node:http2'
 import { createServer as createHttpsServer } from 'node:https'
 import { connect } from 'node:net'
 import { join } from 'node:path'
@@ -11,6 +11,7 @@ import { connect as connectTls } from 'node:tls'
 import { promisify } from 'node:util'
 import express from 'express'
 import { fastify } from 'fastify'
+import { createServer as createVite } from 'vite'
 import { afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { WebSocket, WebSocketServer } from 'ws'
 import { z } from 'zod'
@@ -204,6 +205,27 @@ describe.each(['before', 'after'])('with a server that listens %s the call', (or
     const server = createSecureServer({ ...(await tlsOptions()), allowHTTP1: true }, echo)
     await setUp(server)
     await expect(upgrade(`wss://${addressOf(server)}/respcast/ws`)).resolves.toBeDefined()
+  })
+
+  test("an event stream works on Vite's HTTPS server, which speaks HTTP/2", async () => {
+    const { respcast } = application()
+    const server = { host: '127.0.0.1', port: await freePort(), https: await tlsOptions() }
+    const vite = await createVite({ configFile: false, logLevel: 'error', server })
+    onTestFinished(() => vite.close())
+    await vite.listen()
+    const session = connectHttp2(`https://${addressOf(vite.httpServer)}`, {
+      rejectUnauthorized: false,
+    })
+    onTestFinished(() => session.destroy())
+    const token = await respcast.tokenRoute({ user: () => 'ann' })(tokenRequest(['room:1']))
+    const authorization = `Bearer ${await token.text()}`
+    let body = ''
+    session
+      .request({ ':path': '/respcast/events?channel=room:1', authorization })
+      .on('data', (chunk) => (body += chunk))
+    await expect.poll(() => body).toContain('event: subscribed')
+    await respcast.publish('room:1', 'hello')
+    await expect.poll(() => body).toContain('hello')
   })
 
   test('the application keeps its other requests, and no backend route is served', async () => {
