@@ -68,6 +68,8 @@ services:
   nginx:
     image: nginx:1.28-alpine
     restart: unless-stopped
+    ulimits:
+      nofile: 65536
     ports:
       - '127.0.0.1:8080:8080'
     volumes:

@@ -8,9 +8,11 @@ import { isHostAllowed } from '../../../server/net/http/admin.ts'
 import { runProgram } from '../../support/programs/run-program.ts'
 import { JEMALLOC } from '../../support/programs/allocator.ts'
 import { AWKWARD_PASSWORDS, composeVariables } from '../../support/programs/compose-gateway.ts'
+import { settingsOf } from '../../support/core/settings.ts'
 import { folderWith } from '../../support/folder.ts'
 import { freePort } from '../../support/network/free-port.ts'
 import { ROOT } from '../../support/process.ts'
+import { openCrowd } from '../../support/wire/crowd.ts'
 import { connectRaw, connectWebSocket } from '../../support/wire/resp-client.ts'
 import { waitUntil } from '../../support/topologies/ask-node.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'
@@ -150,6 +152,7 @@ interface ComposeFile {
         readonly build?: object
         readonly pull_policy?: string
         readonly stop_grace_period?: string
+        readonly ulimits?: { readonly nofile: number }
         readonly networks?: { readonly inside: { readonly ipv4_address?: string } | null }
       }
     >
@@ -223,7 +226,18 @@ describe('deploy/compose', () => {
     }
   })
 
-  test('has an nginx that leads browsers to both gateways', { timeout: 60_000 }, async () => {
+  test("has an nginx with two connections and descriptors for each of its gateways' clients", () => {
+    const [compose] = yaml<ComposeFile>('compose/compose.yml')
+    const limit = (name: string): number =>
+      Number(new RegExp(`${name} (\\d+);`).exec(read('compose/nginx.conf'))?.[1])
+    const clients = 2 * settingsOf().integer('maxclients')
+    expect(limit('worker_connections')).toBeGreaterThan(2 * clients)
+    expect(limit('worker_rlimit_nofile')).toBeGreaterThanOrEqual(limit('worker_connections'))
+    // A container cannot raise its hard limit.
+    expect(compose?.services['nginx']?.ulimits?.nofile).toBe(limit('worker_rlimit_nofile'))
+  })
+
+  test('has an nginx that leads a crowd to both gateways', { timeout: 300_000 }, async () => {
     const upstream = await startStandalone()
     onTestFinished(() => upstream.stop())
     const gateways: GatewayProcess[] = []
@@ -255,22 +269,16 @@ describe('deploy/compose', () => {
       await nginx.ended
     })
     const url = `ws://127.0.0.1:${port}/ws`
-    const token = await gateways[0]?.mint('42')
-    const pages = []
     await waitUntil(
       'nginx answers',
       async () => (await fetch(`http://127.0.0.1:${port}/healthz`)).ok,
     )
-    for (let count = 0; count < 6; count++) {
-      const page = await connectWebSocket(url, {
-        ...(token === undefined ? {} : { token }),
-        origin: 'http://localhost:8080',
-      })
+    const pages = await openCrowd(async (subject) => {
+      const token = await gateways[0].mint(subject)
+      const page = await connectWebSocket(url, { token, origin: 'http://localhost:8080' })
       onTestFinished(() => page.destroy())
-      await page.takeAccepted('jwt:42')
-      await page.assertReply(['SUBSCRIBE', 'news'], '>3\r\n$9\r\nsubscribe\r\n$4\r\nnews\r\n:1\r\n')
-      pages.push(page)
-    }
+      return page
+    })
     const publisher = await connectRaw(upstream.node.port)
     onTestFinished(() => publisher.destroy())
     publisher.command('PUBLISH', 'news', 'hello')

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs'
 import https from 'node:https'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { makeCertificates, type Certificates } from '../../support/network/certificates.ts'
+import { CROWD, openCrowd } from '../../support/wire/crowd.ts'
 import { openEvents, type EventSource } from '../../support/wire/event-source.ts'
 import { folderWith } from '../../support/folder.ts'
 import { eventually, opener } from '../../support/wire/opened.ts'
@@ -149,6 +150,14 @@ for (const kind of PROXY_KINDS) {
       expect(browser?.origin.address).toMatch(/^127\.0\.0\.2:\d+$/)
       expect(await statusOf(proxy, '/client/client.js')).toBe(200)
     })
+
+    test('thousands of pages are connected at once', async () => {
+      const { server, proxy, publish } = await stage(kind)
+      await openCrowd(async (subject) =>
+        webSocket(proxy, { token: await server.mint(subject, { channels: ['news'] }) }),
+      )
+      expect(await publish('hello')).toBe(CROWD)
+    }, 300_000)
 
     test('events come one by one while their stream is open, and the server learns of its end', async () => {
       const { server, events, publish } = await stage(kind)

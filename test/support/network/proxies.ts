@@ -162,7 +162,7 @@ export const nginx: ProxyKind = {
       '/etc/nginx/push.example.com.key': certificate.key,
       ...options.changes,
     })
-    const [http = '', stream = ''] = text.split(/(?=^stream \{)/m)
+    const [http = '', main = ''] = text.split(/(?=^worker_rlimit_nofile )/m)
     const file = join(folder, 'nginx.conf')
     const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi']
       .map((name) => `${name}_temp_path ${folder}/${name};`)
@@ -174,13 +174,12 @@ worker_processes 1;
 daemon off;
 pid ${folder}/nginx.pid;
 error_log stderr notice;
-events { worker_connections 4096; }
 http {
 access_log off;
 ${paths}
 ${http}
 }
-${stream}`,
+${main}`,
     )
     const args = ['-p', folder, '-c', file, '-e', 'stderr']
     const started = run('nginx', args)
