@@ -5,6 +5,7 @@ import { extname } from 'node:path'
 import type { Clock, Timer } from '../base/clock.ts'
 import { RespcastError } from '../base/errors.ts'
 import { keptSecondsOf, type PeerLog } from '../base/log.ts'
+import { visibleJson } from '../base/visible-json.ts'
 import { syncFile, syncFolderOf } from '../storage/files.ts'
 import { linesWith } from './search.ts'
 
@@ -142,7 +143,7 @@ export class AuditFile<Entry extends Dated> {
     if (this.#unsupported) return Promise.reject(this.#unsupported)
     if (this.#waiting.length >= MAX_WAITING)
       return Promise.reject(new Error('the disk cannot keep up'))
-    this.#waiting.push(`${JSON.stringify(lineOf(entry))}\n`)
+    this.#waiting.push(`${visibleJson(JSON.stringify(lineOf(entry)))}\n`)
     return this.#writeNext()
   }
 
@@ -184,7 +185,9 @@ export class AuditFile<Entry extends Dated> {
     await this.#last
     if (path === '' || this.problem) return this.recent(Infinity).filter(test).slice(0, count)
     const found: Entry[] = []
-    for await (const line of linesWith([path, `${path}.1`], texts)) {
+    // Stored lines may have either spelling.
+    const spellings = [...new Set([...texts, ...texts.map(visibleJson)])]
+    for await (const line of linesWith([path, `${path}.1`], spellings)) {
       if (found.push(...this.#entriesOf(recordsOf(line)).filter(test)) >= count) break
     }
     return found

@@ -2,7 +2,7 @@
 
 import type { Display } from '../../../shared/operations/operation.ts'
 import { escapeInvisible } from '../../../shared/base/words.ts'
-import { asciiJson } from '../../foundation/base/ascii-json.ts'
+import { visibleJson } from '../../foundation/base/visible-json.ts'
 
 /** A longer cell shifts its own row, instead of padding all others. */
 const MAX_COLUMN_WIDTH = 60
@@ -12,10 +12,9 @@ export function linesText(lines: readonly string[]): string {
   return lines.map((line) => `${escapeInvisible(line)}\n`).join('')
 }
 
-/** JSON with a final line break. `JSON.stringify` alone leaves DEL, C1 and bidi controls as they are. */
+/** JSON with a final line break. */
 export function jsonText(value: object, indent?: number): string {
-  const escape = (char: string): string => (char === '\n' ? char : asciiJson(char).slice(1, -1))
-  return `${escapeInvisible(JSON.stringify(value, null, indent), escape)}\n`
+  return `${visibleJson(JSON.stringify(value, null, indent))}\n`
 }
 
 /** A table without its empty columns, and then the sentence. */

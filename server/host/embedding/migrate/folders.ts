@@ -6,6 +6,7 @@ import * as files from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { parseJsonObject } from '../../../../shared/token/text.ts'
 import { siblingPath } from '../../../foundation/audit/file.ts'
+import { visibleJson } from '../../../foundation/base/visible-json.ts'
 import { systemClock } from '../../../foundation/base/clock.ts'
 import type { Logger } from '../../../foundation/base/log.ts'
 import { SNAPSHOT_NAME } from '../../../history/snapshot/snapshot-file.ts'
@@ -71,13 +72,13 @@ export async function mergeFolders(folders: Folders, log: Logger): Promise<objec
 }
 
 function mergeAudits(from: string, into: string, idOf: (entry: AuditEntry) => number): void {
-  const known = new Set(linesOf(into))
+  const known = new Set(linesOf(into).map(visibleJson))
   const isNew = (line: string): boolean => !known.has(line)
   const renumbered = (line: string): string => {
     const entry: object = parseJsonObject(line) ?? {}
-    return isAuditEntry(entry) ? JSON.stringify({ ...entry, id: idOf(entry) }) : line
+    return isAuditEntry(entry) ? visibleJson(JSON.stringify({ ...entry, id: idOf(entry) })) : line
   }
-  const added = linesOf(from).filter(isNew).map(renumbered).filter(isNew)
+  const added = linesOf(from).map(visibleJson).filter(isNew).map(renumbered).filter(isNew)
   if (added.length === 0) return
   const lines = [...added, ...linesIn(into)]
     .map((line) => ({ line, atMs: timeOf(line) }))

@@ -1,4 +1,4 @@
-import fs, { appendFileSync, cpSync, readdirSync } from 'node:fs'
+import fs, { appendFileSync, cpSync, globSync, readdirSync, readFileSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
 import { expect, test, vi } from 'vitest'
@@ -81,6 +81,17 @@ test('the audit log has the new id of a ban', async () => {
   const { revocations } = await app.revocations()
   await app.undo(revocations.find(({ user }) => user === 'jwt:ann').id)
   expect(await app.banned()).toEqual(['jwt:bob'])
+})
+
+test('the merged audit log has control characters escaped', async () => {
+  const { folder, run } = application()
+  await run(NEW, 'ban ann\u202e')
+  await run(OLD, 'ban bob\u202e')
+  expect(await run(NEW)).toMatchObject({ audited: 2 })
+  const logs = globSync(['token-audit*', '.respcast/*/token-audit*'], { cwd: folder })
+  const text = logs.map((name) => readFileSync(join(folder, name), 'utf8')).join('')
+  expect(text).toContain(String.raw`ann\u202e`)
+  expect(text).not.toContain('\u202e')
 })
 
 test('a further rollback has both bans, and its lift lasts', async () => {

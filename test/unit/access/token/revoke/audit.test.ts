@@ -3,6 +3,8 @@ import * as nodeFiles from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import type { AuditFiles } from '../../../../../server/foundation/audit/file.ts'
+import { CommandLog } from '../../../../../server/foundation/audit/command-log.ts'
+import { toByteString } from '../../../../../server/foundation/base/byte-string.ts'
 import { AuditLog, type AuditEntry } from '../../../../../server/access/token/revoke/audit.ts'
 import { FakeClock } from '../../../../support/core/fake-clock.ts'
 import { folderWith } from '../../../../support/folder.ts'
@@ -233,5 +235,37 @@ describe('A file that cannot be written', () => {
     const reopened = await opened()
     expect(reopened.recent(10).map(({ id }) => id)).toContain(3)
     expect(readFileSync(`${path}.1`, 'utf8')).toContain('"id":2')
+  })
+})
+
+describe('control and invisible characters', () => {
+  const text = 'é\x7f\u009b\u202e\u2028\u{e0041}'
+  const ban = (id: number): AuditEntry => ({
+    ...entry(id),
+    ...{ by: text, target: text, options: 'HARD', reason: text, message: text },
+  })
+
+  test('are escaped in each field of each file', async () => {
+    await (await opened()).append(ban(1))
+    const commands = new CommandLog({ path: () => path, clock, maxBytes: () => 1_000_000 })
+    await commands.open()
+    const command = { atMs: 1, by: text, address: '', node: text, command: 'c', result: 'ok' }
+    for (const kind of ['admin', 'data'] as const)
+      await commands.append(kind, { ...command, arguments: [text], warnings: [text] })
+    await commands.close()
+    for (const name of ['audit', 'audit.moderation', 'audit.admin', 'audit.data']) {
+      const line = readFileSync(join(folder, `${name}.log`), 'utf8')
+      expect(line).toMatch(/^[ -~é]+\n$/)
+      expect(line).toContain('é')
+      expect(JSON.parse(line)).toMatchObject({ by: text })
+    }
+  })
+
+  test('are read and found, whether a stored line has them escaped or not', async () => {
+    writeFileSync(path, `${JSON.stringify(ban(1))}\n`)
+    await (await opened()).append(ban(2))
+    const log = await opened()
+    expect(log.recent(9)).toEqual([ban(2), ban(1)])
+    expect(await log.find({ user: toByteString(text), sinceMs: 0 }, 9)).toEqual([ban(2), ban(1)])
   })
 })
