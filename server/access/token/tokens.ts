@@ -94,6 +94,9 @@ export function createTokens(server: TokenHost): Tokens {
       keysFailed: (issuer, detail) => {
         log.warn({ issuer: shown(issuer.iss), detail }, 'failed to load issuer keys')
       },
+      keySkipped: (issuer, detail) => {
+        log.warn({ issuer: shown(issuer.iss), detail }, 'ignoring an unusable key of the key set')
+      },
       keysLoaded: () => sessions.revocation.followKeys(),
       keysRemoved: (_issuer, keyIds) => sessions.keysRemoved(keyIds),
     },

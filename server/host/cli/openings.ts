@@ -66,6 +66,7 @@ export function openingsOf(core: Core, machine: Machine): Opening<string>[] {
     ...respOpenings(core),
     ...issuersOf(config).flatMap(ceilingOpenings),
     ...tokenWarnings(config, core.authenticator.issuers, core.users),
+    ...unusableKeyOpenings(core),
     ...browserOpenings(config),
     ...upstreamOpenings(config),
   ]
@@ -218,6 +219,18 @@ function ceilingOpenings(issuer: IssuerSettings): Opening[] {
       text: `no ceiling limits what tokens from ${who} can grant. Create an ACL user with the maximum permissions, and set its name here.`,
     },
   ]
+}
+
+/** A running server logs these when it loads the key set. */
+function unusableKeyOpenings({ authenticator }: Core): Opening[] {
+  return [...authenticator.issuers.byIss.values()].flatMap(({ issuer, keys }) =>
+    (keys.unusable ?? [])
+      .filter(({ isForOtherUse }) => !isForOtherUse)
+      .map(({ problem }) => ({
+        directive: issuerDirective(issuer, issuer.keys.kind),
+        text: `${problem}. Its tokens are rejected, so correct or remove it.`,
+      })),
+  )
 }
 
 function browserOpenings(config: Config): Opening[] {

@@ -2,7 +2,7 @@ import type { Clock } from '../../../foundation/base/clock.ts'
 import { RespcastError } from '../../../foundation/base/errors.ts'
 import { PeriodicJob } from '../../../foundation/base/periodic-job.ts'
 import { parseJwks } from './keys.ts'
-import type { KeyNames, VerificationKey } from './keys.ts'
+import type { KeyNames, UnusableKey, VerificationKey } from './keys.ts'
 import type { KeySet, KeySetListener } from './key-set-types.ts'
 
 /** Times of a {@link JwksCache}; all in milliseconds of the monotonic clock. */
@@ -54,6 +54,7 @@ export class JwksCache implements KeySet {
   readonly #times: CacheTimes
   readonly #refresh: PeriodicJob
   #keys: readonly VerificationKey[] = []
+  #unusable: readonly UnusableKey[] = []
   #inherited: readonly string[] = []
   #loadedAtMs: number | undefined
   /** No load starts before this time. */
@@ -98,7 +99,7 @@ export class JwksCache implements KeySet {
     }
     try {
       const startedMs = this.#clock.monotonicMs()
-      this.#replace(parseJwks(source.loadNow()))
+      this.#replace(readSet(source.loadNow()))
       this.#nextAttemptMs = startedMs + this.#times.coolDownMs
       this.#refreshAtMs = startedMs + this.#times.refreshMs
       this.#refresh.schedule()
@@ -122,6 +123,10 @@ export class JwksCache implements KeySet {
 
   get outage(): string | undefined {
     return this.#outage
+  }
+
+  get unusable(): readonly UnusableKey[] {
+    return this.#unusable
   }
 
   inherit(keyIds: readonly string[]): void {
@@ -176,12 +181,12 @@ export class JwksCache implements KeySet {
 
   async #loadOnce(startedMs: number): Promise<void> {
     try {
-      const keys = parseJwks(await this.#source.load())
+      const set = readSet(await this.#source.load())
       if (this.#stopped) return
       this.#failures = 0
       this.#outage = undefined
       this.#refreshAtMs = startedMs + this.#times.refreshMs
-      this.#replace(keys)
+      this.#replace(set)
     } catch (error) {
       if (this.#stopped) return
       const backoffMs = this.#times.coolDownMs * 2 ** this.#failures
@@ -201,7 +206,11 @@ export class JwksCache implements KeySet {
     return Math.max(this.#refreshAtMs, this.#nextAttemptMs) - this.#clock.monotonicMs()
   }
 
-  #replace(keys: readonly VerificationKey[]): void {
+  #replace({ keys, unusable }: ReturnType<typeof readSet>): void {
+    const reported = new Set(this.#unusable.map(({ problem }) => problem))
+    for (const { problem, isForOtherUse } of unusable)
+      if (!isForOtherUse && !reported.has(problem)) this.#listener.skipped?.(problem)
+    this.#unusable = unusable
     const kept = new Set(keys.map((key) => key.id))
     const before = [...this.#keys.map((key) => key.id), ...this.#inherited]
     const removed = before.filter((id) => !kept.has(id))
@@ -211,6 +220,11 @@ export class JwksCache implements KeySet {
     if (removed.length > 0) this.#listener.removed?.(removed)
     this.#listener.loaded?.()
   }
+}
+
+function readSet(text: string): { keys: readonly VerificationKey[]; unusable: UnusableKey[] } {
+  const unusable: UnusableKey[] = []
+  return { keys: parseJwks(text, (key) => unusable.push(key)), unusable }
 }
 
 /** The message of an error and of its causes: that of `fetch` alone says only that it failed. */

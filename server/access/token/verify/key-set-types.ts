@@ -1,5 +1,5 @@
 import type { Eventually } from '../../../foundation/base/eventually.ts'
-import type { KeyNames, VerificationKey } from './keys.ts'
+import type { KeyNames, UnusableKey, VerificationKey } from './keys.ts'
 
 /** The keys of one issuer. */
 export interface KeySet {
@@ -23,6 +23,8 @@ export interface KeySet {
   names(): readonly KeyNames[]
   /** The reason why the last attempt to load keys failed: a key that is missing may exist. */
   readonly outage: string | undefined
+  /** The entries that the last good load left out. */
+  readonly unusable?: readonly UnusableKey[]
   /**
    * Takes over the sessions that keys of a predecessor admitted, until it is known which of them are in this set: then
    * {@link KeySetListener.removed} hears of the others. A set that is complete already takes over nothing.
@@ -39,6 +41,8 @@ export interface KeySet {
 export interface KeySetListener {
   /** A load failed; the sentence is for the log. */
   failed?(detail: string): void
+  /** A good set has a key that cannot be used. It is reported once, not at each refresh. */
+  skipped?(problem: string): void
   /** Keys were loaded, and verify from now on. */
   loaded?(): void
   /** Keys were taken out; sessions that they admitted are to end. */

@@ -1,10 +1,12 @@
 import { createHash, createPublicKey, createSecretKey, scryptSync } from 'node:crypto'
 import type { KeyObject } from 'node:crypto'
 import { KEY_PAIR_ALGORITHMS, SECRET_ALGORITHMS } from '../../../../shared/token/algorithms.ts'
+import { quoteList } from '../../../../shared/token/fault.ts'
 import { MIN_RSA_BITS } from '../../../../shared/token/secret.ts'
 import { isJsonObject } from '../../../../shared/token/text.ts'
 import type { JsonObject } from '../../../../shared/token/text.ts'
 import { toByteString } from '../../../foundation/base/byte-string.ts'
+import { shown } from '../../../foundation/base/log.ts'
 import { findTextMistake } from '../../../foundation/base/text-mistakes.ts'
 import { LRUCache } from 'lru-cache'
 import { ProvenTokens } from './proven.ts'
@@ -150,6 +152,17 @@ const PUBLIC_MEMBERS = new Map([
   ['OKP', ['crv', 'x']],
 ])
 
+/** An entry of a key set that cannot verify tokens. */
+export interface UnusableKey {
+  readonly kid: string | undefined
+  /** Names the key and the cause, without any key material. */
+  readonly problem: string
+  /** It declares another use, as the encryption keys of identity providers do. */
+  readonly isForOtherUse: boolean
+}
+
+const OTHER_USE = "is not for signatures, by its 'use' or 'key_ops'"
+
 /**
  * Parses a JSON Web Key Set.
  *
@@ -157,11 +170,15 @@ const PUBLIC_MEMBERS = new Map([
  * encryption, RSA keys under 2048 bits, unknown types and malformed ones.
  *
  * @param text The document; the caller bounds its size.
+ * @param onUnusable Gets each key that is left out.
  * @returns At least one key.
  * @throws Error with a sentence for the log if the document is no key set, holds more than 100 keys or no usable one.
  * @see RFC 7517 sections 4 and 5
  */
-export function parseJwks(text: string): readonly VerificationKey[] {
+export function parseJwks(
+  text: string,
+  onUnusable?: (key: UnusableKey) => void,
+): readonly VerificationKey[] {
   let document: unknown
   try {
     document = JSON.parse(text)
@@ -176,37 +193,55 @@ export function parseJwks(text: string): readonly VerificationKey[] {
   }
 
   const keys: VerificationKey[] = []
-  for (const entry of entries as readonly unknown[]) {
-    const key = isJsonObject(entry) ? readJwk(entry) : undefined
-    if (key !== undefined) keys.push(key)
+  const problems: string[] = []
+  for (const [at, entry] of (entries as readonly unknown[]).entries()) {
+    const key = isJsonObject(entry) ? readJwk(entry) : 'is not a JSON object'
+    if (typeof key !== 'string') {
+      keys.push(key)
+      continue
+    }
+    const kid = isJsonObject(entry) && typeof entry['kid'] === 'string' ? entry['kid'] : undefined
+    const problem = `key ${at + 1}${kid === undefined ? '' : ` (kid ${quoteList([kid], '')})`} ${key}`
+    problems.push(problem)
+    onUnusable?.({ kid, problem, isForOtherUse: key === OTHER_USE })
   }
-  if (keys.length === 0) throw new Error('the key set has no usable signature verification key')
-  return keys
+  if (keys.length > 0) return keys
+  const causes = problems.length === 0 ? '' : `: ${problems.join('; ')}`
+  throw new Error(shown(`the key set has no usable signature verification key${causes}`))
 }
 
-function readJwk(jwk: JsonObject): VerificationKey | undefined {
+/** @returns The key, or a clause that says why it cannot verify. */
+function readJwk(jwk: JsonObject): VerificationKey | string {
   const own = (name: string): unknown => (Object.hasOwn(jwk, name) ? jwk[name] : undefined)
-  const kty = own('kty')
-  const members = typeof kty === 'string' ? PUBLIC_MEMBERS.get(kty) : undefined
-  if (members === undefined) return undefined
-  if (own('use') !== undefined && own('use') !== 'sig') return undefined
+  if (own('use') !== undefined && own('use') !== 'sig') return OTHER_USE
   const operations = own('key_ops')
-  if (operations !== undefined && !(Array.isArray(operations) && operations.includes('verify'))) {
-    return undefined
-  }
+  if (operations !== undefined && !Array.isArray(operations)) return "has a malformed 'key_ops'"
+  if (operations?.includes('verify') === false) return OTHER_USE
+  const kty = own('kty')
+  if (kty === 'oct') return 'is a secret, not a public key'
+  const members = typeof kty === 'string' ? PUBLIC_MEMBERS.get(kty) : undefined
+  if (members === undefined) return "has no 'kty' of RSA, EC or OKP"
   const kid = own('kid')
-  if (kid !== undefined && typeof kid !== 'string') return undefined
+  if (kid !== undefined && typeof kid !== 'string') return "has a 'kid' that is not a string"
 
   let key: KeyObject
   try {
     const parts = Object.fromEntries(members.map((name) => [name, own(name)]))
     key = createPublicKey({ key: { kty, ...parts } as JsonWebKeyInput, format: 'jwk' })
   } catch {
-    return undefined
+    return `is damaged: check its ${members.map((name) => `'${name}'`).join(', ')}`
+  }
+  const able = algorithmsOf(key)
+  if (able.length === 0) {
+    const bits = key.asymmetricKeyDetails?.modulusLength
+    return bits === undefined
+      ? "has an unsupported 'crv'"
+      : `has ${bits} bits, and RSA needs ${MIN_RSA_BITS}`
   }
   const alg = own('alg')
-  const algorithms = algorithmsOf(key).filter((name) => alg === undefined || name === alg)
-  return algorithms.length === 0 ? undefined : publicKey(key, kid, algorithms)
+  const algorithms = able.filter((name) => alg === undefined || name === alg)
+  if (algorithms.length === 0) return `has an 'alg' other than ${able.join(', ')}`
+  return publicKey(key, kid, algorithms)
 }
 
 type JsonWebKeyInput = Extract<Parameters<typeof createPublicKey>[0], { format: 'jwk' }>['key']

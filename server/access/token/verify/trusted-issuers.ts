@@ -15,6 +15,8 @@ import type { TrustedIssuer } from './verify.ts'
 interface IssuerEvents {
   /** Keys of an issuer could not be loaded; the detail is a clause for the log. */
   keysFailed?(issuer: Issuer, detail: string): void
+  /** The key set of an issuer has a key that cannot be used. */
+  keySkipped?(issuer: Issuer, problem: string): void
   /** Keys of an issuer were loaded, and verify from now on. */
   keysLoaded?(issuer: Issuer): void
   /** Keys of an issuer are no longer trusted: sessions whose `keyId` is among them are to end. */
@@ -199,6 +201,7 @@ export class TrustedIssuers {
       fetch,
       listener: {
         failed: (detail) => events?.keysFailed?.(issuer, detail),
+        skipped: (problem) => events?.keySkipped?.(issuer, problem),
         loaded: () => events?.keysLoaded?.(issuer),
         removed: (keyIds) => {
           const ids = keyIds.map((keyId) => sessionKeyId(issuer.alias, keyId))

@@ -121,7 +121,7 @@ function accept(
 
   checkKid(trusted.issuer, kid)
   const signer = andThen(trusted.keys.candidates(alg, kid), (keys) => {
-    if (keys.length === 0) throw missingKey(trusted.keys)
+    if (keys.length === 0) throw missingKey(trusted.keys, kid)
     return signerAmong(keys, alg, token, signature)
   })
   return andThen(signer, (key) => {
@@ -165,10 +165,12 @@ function checkKid({ requireKid }: Issuer, kid: string | undefined): void {
   if (requireKid && !kid) throw new TokenFault('no-kid', "missing 'kid' header")
 }
 
-function missingKey({ outage }: KeySet): TokenFault {
-  if (outage === undefined)
-    return new TokenFault('unknown-key', 'no matching key in the key set of the issuer')
-  return new TokenFault('keys-unavailable', `failed to load issuer keys: ${outage}`)
+function missingKey({ outage, unusable }: KeySet, kid: string | undefined): TokenFault {
+  if (outage !== undefined)
+    return new TokenFault('keys-unavailable', `failed to load issuer keys: ${outage}`)
+  const named = unusable?.find((key) => key.kid === kid)
+  const cause = named === undefined ? '' : `: ${named.problem}`
+  return new TokenFault('unknown-key', `no matching key in the key set of the issuer${cause}`)
 }
 
 function signerAmong(

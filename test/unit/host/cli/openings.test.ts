@@ -5,7 +5,9 @@ import { openingsOf, thisMachine } from '../../../../server/host/cli/openings.ts
 import { fitOpenFiles } from '../../../../server/foundation/config/open-files.ts'
 import { folderWith } from '../../../support/folder.ts'
 import { settingsOf, type Directives } from '../../../support/core/settings.ts'
+import { recordedLog } from '../../../support/core/recorded-log.ts'
 import { TestCore } from '../../../support/core/test-core.ts'
+import { jwks, makeKey } from '../../../support/token/tokens.ts'
 
 /** A configuration that leaves nothing open. */
 const CLOSED: Directives = {
@@ -189,3 +191,19 @@ test.each([100, 10_064, 11_000, 12_255, 12_256, 100_000])(
     if (isLowered) expect(warnings[0]).toContain('needs 12256 open files')
   },
 )
+
+test('A damaged key in a key set file is logged, and listed', async () => {
+  const [good] = JSON.parse(jwks(makeKey('ES256', 'k'))).keys
+  const keys = JSON.stringify({ keys: [good, { ...good, kid: 'bad', x: 'cut' }] })
+  const file = { 'jwt-jwks-file': join(folderWith({ keys }), 'keys'), 'jwt-algorithms': 'ES256' }
+  const { log, lines } = recordedLog()
+  const core = new TestCore({ ...CLOSED, ...file }, log, {})
+  await core.authenticator.issuers.start()
+  core.authenticator.issuers.stop()
+  const problem = expect.stringContaining('key 2 (kid "bad") is damaged')
+  expect(lines.filter(({ level }) => level === 'warn')).toMatchObject([{ detail: problem }])
+  expect(openingsOf(core, thisMachine())).toContainEqual({
+    directive: 'jwt-jwks-file',
+    text: problem,
+  })
+})

@@ -471,3 +471,25 @@ describe('the background refresh', () => {
     expect(clock.pendingTimers).toBe(0)
   })
 })
+
+test('a damaged key beside a good one is reported once, and is named when its token comes', async () => {
+  const [good, damaged] = JSON.parse(jwks(first, second)).keys
+  const keys = [good, { ...damaged, x: 'cut' }, { ...good, kid: 'other', use: 'enc' }]
+  const skipped: string[] = []
+  const fetch = vi.fn<Fetch>(() => Promise.resolve(Response.json({ keys })))
+  const source = { kind: 'jwks-url', url: new URL('https://keys.test/') } as const
+  const { authenticator, clock } = testAuthenticator({
+    issuers: [testIssuer({ keys: source, algorithms: ['ES256', 'EdDSA'] })],
+    fetch,
+    events: { keySkipped: (_issuer, problem) => skipped.push(problem) },
+  })
+  await authenticator.issuers.start()
+  clock.advance(CACHE_TIMES.coolDownMs)
+  const problem = `key 2 (kid "second") is damaged: check its 'crv', 'x'`
+  expect(await authenticator.authenticate(tokenBy(second))).toMatchObject({
+    refused: { code: 'unknown-key', detail: expect.stringContaining(problem) },
+  })
+  expect(fetch).toHaveBeenCalledTimes(2)
+  expect(skipped).toEqual([problem])
+  authenticator.issuers.stop()
+})

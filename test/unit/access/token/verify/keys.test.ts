@@ -1,4 +1,4 @@
-import { createHash, randomBytes } from 'node:crypto'
+import { createHash, generateKeyPairSync, randomBytes } from 'node:crypto'
 import { inspect } from 'node:util'
 import { describe, expect, test } from 'vitest'
 import { calculateJwkThumbprint } from 'jose'
@@ -62,4 +62,29 @@ test('a secret does not show where its key is printed', () => {
   const { material } = secretKey(secret)
   expect(JSON.stringify(material)).toBe('{}')
   expect(inspect(material)).not.toContain('Buffer')
+})
+
+describe('an unusable key of a key set', () => {
+  const [good] = JSON.parse(jwks(makeKey('ES256', 'k'))).keys
+  const x25519 = generateKeyPairSync('x25519').publicKey.export({ format: 'jwk' })
+
+  test.each([
+    [{ ...good, x: 'cut' }, `key 1 (kid "k") is damaged: check its 'crv', 'x', 'y'`],
+    [{ kty: 'RSA', kid: 'r', n: 'AQAB' }, `key 1 (kid "r") is damaged: check its 'n', 'e'`],
+    [{ kty: 'RSA', n: '_'.repeat(172), e: 'AQAB' }, 'key 1 has 1032 bits, and RSA needs 2048'],
+    [{ ...good, alg: 'RS256' }, "has an 'alg' other than ES256"],
+    [{ ...good, kty: undefined }, "has no 'kty'"],
+    [{ ...good, kid: 7 }, "key 1 has a 'kid' that is not a string"],
+    [{ ...good, use: 'enc' }, 'is not for signatures'],
+    [{ ...good, key_ops: 'verify' }, "has a malformed 'key_ops'"],
+    [{ kty: 'oct', k: 'c2VjcmV0', kid: '\u202e' }, 'key 1 (kid "\\u{202e}") is a secret'],
+    [x25519, "has an unsupported 'crv'"],
+    [null, 'key 1 is not a JSON object'],
+  ])('is named with the cause (%#)', (key, problem) => {
+    expect(() => parseJwks(JSON.stringify({ keys: [key] }))).toThrow(problem)
+    const found: string[] = []
+    const text = JSON.stringify({ keys: [key, good] })
+    expect(parseJwks(text, (unusable) => found.push(unusable.problem))).toHaveLength(1)
+    expect(found).toEqual([expect.stringContaining(problem)])
+  })
 })
