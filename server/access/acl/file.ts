@@ -46,6 +46,8 @@ const RETRY_MS = 5_000
 interface FileContent {
   readonly users: readonly User[]
   readonly digest: string
+  /** The file defines no users, so there is only the built-in `default`. */
+  readonly isEmpty: boolean
 }
 
 /** The ACL file of `aclfile`, which is written off the event loop. All methods return the error's text without its code, if any. */
@@ -76,6 +78,7 @@ export class AclFile {
   #mustWrite = false
   /** The comments in the file that was last written. */
   #comments = NO_COMMENTS
+  #wasEmpty = false
 
   constructor(
     catalog: CommandCatalog,
@@ -102,6 +105,11 @@ export class AclFile {
   get problem(): string | undefined {
     // A gateway's users are durable at the upstream and in its token log.
     return this.#config.isTracked ? undefined : this.#problem
+  }
+
+  /** The file defined no users when it was last loaded. An autosave may have rewritten it since. */
+  get wasEmpty(): boolean {
+    return this.#wasEmpty
   }
 
   /** A write is under way or waits. */
@@ -280,7 +288,8 @@ export class AclFile {
   }
 
   /** Records that the users which {@link read} returned are in effect. */
-  loaded({ digest }: FileContent): void {
+  loaded({ digest, isEmpty }: FileContent): void {
+    this.#wasEmpty = isEmpty
     this.#loaded = digest
   }
 
@@ -304,7 +313,7 @@ export class AclFile {
     const configured = configuredUsers(parsed.users, this.#users.builtInDefault, this.#settings)
     if ('error' in configured) return configured
     this.#reported = digestOf(bytes)
-    return { ...configured, digest: this.#reported }
+    return { ...configured, digest: this.#reported, isEmpty: parsed.users.length === 0 }
   }
 }
 

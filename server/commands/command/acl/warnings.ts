@@ -65,8 +65,14 @@ export function delUserWarnings({ server }: WarningContext, request: Request): s
 
 /** The warnings of ACL LOAD. */
 export function loadWarnings({ server }: WarningContext): string[] {
-  if (!server.users.defaultIsOpen) return []
-  return ["The default user needs no password. To close it, add 'user default off' to the ACL file"]
+  const warnings: string[] = []
+  if (server.aclFile.wasEmpty)
+    warnings.push('The ACL file is empty or has only comments, so only the default user is left')
+  if (server.users.defaultIsOpen)
+    warnings.push(
+      "The default user needs no password. To close it, add 'user default off' to the ACL file",
+    )
+  return warnings
 }
 
 /** The selectors that the user had before the edit, and still has. */

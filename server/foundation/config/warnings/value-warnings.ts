@@ -7,6 +7,7 @@ import { readRegularFile, readRegularText } from '../files.ts'
 import { hasForeignSyntax, SWITCH, UNEXPANDED } from '../lists.ts'
 import { issuersOf } from '../issuers.ts'
 import { listenerRouters, routeWarnings, type Router } from '../routes.ts'
+import { aclFileWarnings } from './acl-warnings.ts'
 import { deploymentWarnings } from './deployment-warnings.ts'
 import { durationWarnings } from './duration-warnings.ts'
 import { feedWarnings } from './feed-warnings.ts'
@@ -51,6 +52,7 @@ export function valueWarnings(
   const metricsFile = settings.path('metrics-token-file')
   return [
     ...secretWarnings(settings),
+    ...aclFileWarnings(settings),
     ...wordWarnings(writtenWords(settings)),
     ...replacedLists(settings),
     ...unusedGroupRoles(settings),

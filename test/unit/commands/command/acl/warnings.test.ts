@@ -1,3 +1,4 @@
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { FakeControl } from '../../../../support/upstream/fake-control.ts'
@@ -58,4 +59,20 @@ test.each([
   const expected = warning ? [expect.stringMatching(warning)] : []
   expect(server.commandLog.recent(1)[0].warnings).toEqual(expected)
   expect(lines.filter(({ level }) => level === 'warn').map(({ msg }) => msg)).toEqual(expected)
+})
+
+test('ACL LOAD warns if the file has no users', async () => {
+  const aclfile = join(folderWith({ acl: USERS }), 'acl')
+  const server = new TestCore({ aclfile, requirepass: 'pw' })
+  const admin = server.connect()
+  admin.send('AUTH', 'pw')
+  for (const [text, warnings] of [
+    ['# none\n \n', [expect.stringMatching(/ACL file is empty/)]],
+    [USERS, []],
+  ]) {
+    await server.aclFile.settled()
+    writeFileSync(aclfile, text)
+    expect(await admin.sendAndWait('ACL', 'LOAD')).toBe('+OK\r\n')
+    expect(server.commandLog.recent(1)[0].warnings).toEqual(warnings)
+  }
 })
