@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Chat } from '@ai-sdk/react'
-import { convertToModelMessages, streamText } from 'ai'
+import { convertToModelMessages, streamText, toUIMessageStream } from 'ai'
 import { MockLanguageModelV3 } from 'ai/test'
 import express from 'express'
 import { RespcastChatTransport } from 'respcast/ai'
@@ -58,6 +58,7 @@ test('the routes for the AI SDK start, resume and cancel an answer', async () =>
     convertToModelMessages,
     model,
     streamText,
+    toUIMessageStream,
   })
   const transport = new RespcastChatTransport({ client, api: `${url}/api/chat`, headers })
   const [first, second] = [new Chat({ id: '7', transport }), new Chat({ id: '7', transport })]

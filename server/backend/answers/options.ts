@@ -25,9 +25,14 @@ export interface AnswerRequest<
   readonly request: Incoming
 }
 
-/** The result of `streamText` or of an agent's `stream`, a UI message stream, or an error response that rejects the question. */
-export type AnswerResult =
+/** The result of `streamText` or of an agent's `stream`: that of AI SDK 7, or of 6. */
+export type ModelResult =
+  | { readonly stream: ReadableStream<{ readonly type: string }> }
   | { toUIMessageStream(): ReadableStream<UIMessageChunk> }
+
+/** The result of a model call, a UI message stream, or an error response that rejects the question. */
+export type AnswerResult =
+  | ModelResult
   | ReadableStream<UIMessageChunk>
   | AsyncIterable<UIMessageChunk>
   | Response

@@ -54,6 +54,28 @@ test('a question is answered after a cancel during a server-side tool that ignor
   expect([execute.mock.calls.length, model.doStreamCalls.length]).toEqual([1, 2])
 })
 
+test.each([
+  ['lacks toUIMessageStream', ({ stream, tools }) => ({ stream, tools }), 'a'],
+  [
+    'has its own toUIMessageStream',
+    (result) =>
+      Object.assign(result, {
+        toUIMessageStream: () => ReadableStream.from([{ type: 'text-start', id: 't' }, delta('b')]),
+      }),
+    'b',
+  ],
+])('a result of streamText that %s is answered', async (_name, change, text) => {
+  const chunks = [{ type: 'text-start', id: 't' }, delta('a'), { type: 'text-end', id: 't' }]
+  const model = new MockLanguageModelV3({
+    doStream: async () => ({ stream: ReadableStream.from(chunks) }),
+  })
+  const { errors, open, stored } = answerBed(gateways, {
+    answer: ({ abortSignal }) => change(streamText({ model, prompt: 'q', abortSignal })),
+  })
+  await open().ask('q')
+  expect([stored(), errors]).toEqual([['q', text], []])
+})
+
 test('a cancel does not wait for the work before the model call', async () => {
   const { open, stored } = answerBed(gateways, { answer: () => new Promise(() => {}) })
   const tab = open()

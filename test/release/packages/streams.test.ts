@@ -16,6 +16,8 @@ const BACKEND = `
   import { Redis } from 'ioredis'
   import 'respcast'
   import { publishStream } from 'respcast/stream'
+  import type { AnswerResult } from 'respcast/answers'
+  export const result: AnswerResult = streamText({ model: '', prompt: '' })
   const app = fastify()
   export const position: string = await app.respcast.position('a')
   for (const target of [createClient(), new Redis(), app.respcast])
@@ -46,6 +48,31 @@ const ROUND_TRIP = `
   for await (const { type } of await new RespcastChatTransport({ client, fetch }).reconnectToStream({ chatId: '1' })) console.log(type)
   client.close()`
 
+const ANSWER = `
+  import { streamText } from 'ai'
+  import { MockLanguageModelV3 } from 'ai/test'
+  import fastify from 'fastify'
+  import { respcast } from 'respcast'
+  import { answerRoutes } from 'respcast/answers'
+  const app = fastify()
+  await app.register(respcast, { directives: { history: 'answer:*' }, testing: true })
+  await app.listen({ port: 0, host: '127.0.0.1' })
+  const chunks = [{ type: 'text-start', id: 't' }, { type: 'text-delta', id: 't', delta: 'hello' }, { type: 'text-end', id: 't' }]
+  const model = new MockLanguageModelV3({ doStream: async () => ({ stream: ReadableStream.from(chunks) }) })
+  let saved, work
+  const { POST } = answerRoutes(app.respcast, {
+    user: () => 'ann',
+    answer: ({ abortSignal }) => streamText({ model, prompt: 'q', abortSignal }),
+    load: () => saved,
+    save: ({ messages }) => (saved = messages),
+    waitUntil: (promise) => (work = promise),
+  })
+  const body = JSON.stringify({ id: '1', messages: [{ id: 'q', role: 'user', parts: [{ type: 'text', text: 'q' }] }] })
+  await POST(new Request('http://localhost/api/chat', { method: 'POST', headers: { 'content-type': 'application/json' }, body }))
+  await work
+  console.log(saved.at(-1).parts.at(-1).text)
+  await app.close()`
+
 describe.each(AI_SDKS)('the packages with %s', (...sdk) => {
   let folder, browser
 
@@ -73,6 +100,11 @@ describe.each(AI_SDKS)('the packages with %s', (...sdk) => {
       ROUND_TRIP,
     ])
     expect(stdout).toBe('start\nfinish\n')
+  })
+
+  test('answer with the result of streamText', async () => {
+    const { stdout } = await run(folder, process.execPath, ['--input-type=module', '-e', ANSWER])
+    expect(stdout).toBe('hello\n')
   })
 
   test.each([

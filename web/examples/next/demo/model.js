@@ -1,11 +1,11 @@
 // Stands in for a model of your provider, so the example needs no API key.
 import { setTimeout as sleep } from 'node:timers/promises'
-import { MockLanguageModelV3 } from 'ai/test'
+import { MockLanguageModelV4 } from 'ai/test'
 
 const WORD_MS = 80
 
 /** Counts if you ask it to. For any other question, it calls the tool `whoIsOnline`. */
-export const model = new MockLanguageModelV3({
+export const model = new MockLanguageModelV4({
   doStream: async ({ prompt, abortSignal }) => ({
     stream: ReadableStream.from(reply(prompt.at(-1).content[0], abortSignal)),
   }),

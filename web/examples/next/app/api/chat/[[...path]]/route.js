@@ -1,4 +1,4 @@
-import { convertToModelMessages, stepCountIs, streamText, tool } from 'ai'
+import { convertToModelMessages, isStepCount, streamText, tool } from 'ai'
 import { after } from 'next/server'
 import { answerRoutes } from 'respcast/answers'
 import { z } from 'zod'
@@ -16,7 +16,7 @@ export const { POST, GET, DELETE } = answerRoutes(respcast, {
       model,
       messages: await convertToModelMessages(messages),
       tools: { whoIsOnline: whoIsOnline(user) },
-      stopWhen: stepCountIs(3),
+      stopWhen: isStepCount(3),
       abortSignal,
     }),
   waitUntil: after,
