@@ -1,4 +1,5 @@
 import { isModeratorsText, revocationTextIn } from '../../../shared/protocol/texts.ts'
+import type { RespcastClient } from '../../client/client.ts'
 import type { RespcastError } from '../../client/errors.ts'
 import type { ConnectionState, Denial } from '../../client/types.ts'
 
@@ -55,6 +56,23 @@ export function publishText(error: unknown, state: ConnectionState): string {
   if (isLimited || prefix === 'TOOFAST') return TEXTS.tooFast
   if (mayBePublished ?? (code === 'ERR_LOST' || code === 'ERR_TIMEOUT')) return TEXTS.unconfirmed
   return state.status === 'online' ? TEXTS.failed : TEXTS.offline
+}
+
+/** Calls a listener when an outage or a mute may have ended. @returns A function that removes it. */
+export function onRecovery(client: Pick<RespcastClient, 'on'>, listener: () => void): () => void {
+  const ends = [
+    client.on('state', ({ status }) => status === 'online' && listener()),
+    client.on('granted', listener),
+  ]
+  return () => {
+    for (const end of ends) end()
+  }
+}
+
+/** Replaces {@link publishText} after {@link onRecovery}. It keeps only a reason that concerns the message itself. */
+export function recoveredText(error: unknown): string {
+  const { prefix } = Object(error) as Partial<RespcastError>
+  return prefix === 'NOPERM' ? TEXTS.failed : publishText(error, { status: 'online' })
 }
 
 function moderatorsText(text: string | undefined): string | undefined {

@@ -7,7 +7,7 @@ import type { RespcastError } from '../../client/errors.ts'
 import type { PublishOptions } from '../../client/publishing/message.ts'
 import type { Bytes } from '../../client/types.ts'
 import type { AnyClient } from './channel-store.ts'
-import { publishText } from './error-text.ts'
+import { onRecovery, publishText, recoveredText } from './error-text.ts'
 import { warnOfSetup } from './setup-warning.ts'
 import type { Store } from './store.ts'
 
@@ -20,7 +20,7 @@ const NO_ERROR = { error: undefined, cause: undefined }
 export interface PublishSnapshot<Data = unknown> {
   /** Publishes, by default with `retry` for up to 10 seconds. Resolves to true once the server has the message, and never rejects. */
   readonly publish: (data: Data, options?: PublishOptions) => Promise<boolean>
-  /** Why a publish failed, as text for people. The next call clears it. */
+  /** Why a publish failed, as text for people. The next call clears it, and it stops naming an outage or a mute that has ended. */
   readonly error: string | undefined
   /** What the client threw for `error`. */
   readonly cause: unknown
@@ -70,7 +70,8 @@ export function publishStore<Data>(
 
   function change(next: Partial<PublishSnapshot<Data>>): void {
     const after = { ...state, ...next, pending: calls > 0 }
-    if (after.pending === state.pending && after.cause === state.cause) return
+    const { pending, cause, error } = state
+    if (after.pending === pending && after.cause === cause && after.error === error) return
     state = after
     for (const listener of listeners) listener()
   }
@@ -114,7 +115,13 @@ export function publishStore<Data>(
     snapshot: () => state,
     subscribe: (listener) => {
       listeners.add(listener)
-      return () => void listeners.delete(listener)
+      const end = onRecovery(untyped, () => {
+        if (state.error) change({ error: recoveredText(state.cause) })
+      })
+      return () => {
+        listeners.delete(listener)
+        end()
+      }
     },
   }
 }

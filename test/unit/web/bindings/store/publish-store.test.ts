@@ -9,7 +9,8 @@ function bed(name: string | null = 'room') {
   const { server, options, printed } = sessionBed()
   const client = memoryClient(server.WebSocket, { ...options, lazy: true })
   onTestFinished(() => client.close())
-  return { server, printed, state: publishStore(client, name).snapshot }
+  const { snapshot, subscribe } = publishStore(client, name)
+  return { server, printed, subscribe, state: snapshot }
 }
 
 test.each<[string | undefined, (server: TestServer) => void, number?]>([
@@ -25,6 +26,18 @@ test.each<[string | undefined, (server: TestServer) => void, number?]>([
   expect(await outcome).toBe(!error)
   expect(state()).toMatchObject({ error, pending: false })
   expect([server.published.length, printed]).toEqual([error ? 0 : 1, []])
+})
+
+test('an error stops naming an outage that has ended', async () => {
+  const { server, state, subscribe } = bed()
+  const shown: (string | undefined)[] = []
+  onTestFinished(subscribe(() => shown.push(state().error)))
+  server.stop()
+  await state().publish('a', { timeoutMs: 10 })
+  server.start()
+  await expect
+    .poll(() => shown, { timeout: 20_000 })
+    .toEqual([undefined, TEXTS.offline, TEXTS.failed])
 })
 
 test('an error outlasts a concurrent success, until the next call', async () => {
