@@ -41,7 +41,9 @@ export async function recover(
       [heartbeat, aliveMs] = [chat.heartbeat, monotonicMs()]
     await sleep(POLL_MS, signal)
   }
-  throw error
+  // A producer that is alive would have stored the answer, whatever its history has lost.
+  const reason = 'The answer was lost: its backend stopped, restarted or cannot be reached'
+  throw new StreamError(error.code, reason, { cause: error })
 }
 
 function hasEnded({ continues }: Running, { state, messages }: ChatState): boolean {

@@ -7,6 +7,7 @@ import { RespcastChatTransport } from '../index.ts'
 import type { RespcastChatTransportOptions } from '../index.ts'
 import { useRespcast, useRespcastUser } from '../../bindings/react/index.ts'
 import { Requests } from '../requests.ts'
+import { useErrorText } from './error-text.ts'
 import { inOrder } from './in-order.ts'
 import { useLateAnswer } from './late-answer.ts'
 import { isDisconnection, isOutage, useRetries, watched } from './retries.ts'
@@ -26,11 +27,14 @@ export type UseRespcastChatOptions<Message extends UIMessage = UIMessage> = Omit
  * the answer in the backend and in every tab.
  *
  * @example
- * const { messages, sendMessage, stop, status, error } = useRespcastChat({ id })
+ * const { messages, sendMessage, stop, status, errorText } = useRespcastChat({ id })
  */
 export function useRespcastChat<Message extends UIMessage = UIMessage>(
   options: UseRespcastChatOptions<Message>,
-): UseChatHelpers<Message> {
+): UseChatHelpers<Message> & {
+  /** `error` as a sentence for people. */
+  readonly errorText?: string | undefined
+} {
   if (typeof options?.id !== 'string' || options.id === '')
     throw new TypeError('useRespcastChat needs { id }, a string that is the same after a reload')
   if ('transport' in options || 'chat' in options)
@@ -85,5 +89,6 @@ export function useRespcastChat<Message extends UIMessage = UIMessage>(
   const isRunning = status === 'submitted' || status === 'streaming' || isDisconnected
   if (failedStop && (failedStop.id !== id || !isRunning)) setFailedStop(undefined)
   useRetries(isOutage(failedStop?.error), actions.stop)
-  return { ...chat, ...actions, error: chat.error ?? failedStop?.error }
+  const errorText = useErrorText(chat.error, failedStop?.error)
+  return { ...chat, ...actions, error: chat.error ?? failedStop?.error, errorText }
 }
