@@ -145,7 +145,8 @@ export const PRODUCTS = {
     folders: [...SHARED, 'web/client'],
     packages: ['@preact/signals', 'preact'],
   },
-  'web/playground': { folders: ['web/client'] },
+  // It shows the bindings' sentences for errors.
+  'web/playground': { folders: ['web/client', 'web/bindings'] },
 }
 
 const escaped = (text) => text.replaceAll(/[.*+?^${}()|[\]\\/]/g, '\\$&')

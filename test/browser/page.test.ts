@@ -66,6 +66,18 @@ describeInChromium('the page in Chromium', (browser) => {
     expect(complaints).toEqual([])
   })
 
+  test('a reload keeps the login, until the user logs out', async () => {
+    await openWithToken()
+    await page.reload()
+    await see('user', 'jwt:demo')
+    await live('channel', 'news')
+
+    await page.getByRole('button', { name: 'Log out' }).click()
+    await page.reload()
+    await page.locator('#token:focus').waitFor()
+    await see('status', 'Not connected')
+  })
+
   test('a token can be pasted', async () => {
     await page.goto(server.url)
     await see('status', 'Not connected')
@@ -81,6 +93,7 @@ describeInChromium('the page in Chromium', (browser) => {
     await see('status', 'Denied')
     await see('status-reason', 'unauthorized (4401)')
     expect(await page.getByTestId('token').isVisible()).toBe(true)
+    expect(await page.evaluate('sessionStorage.length')).toBe(0)
   })
 
   test('patterns and shard channels are heard, and can be left', async () => {
@@ -117,13 +130,15 @@ describeInChromium('the page in Chromium', (browser) => {
     )
     await page.getByLabel('Channel', { exact: true }).fill('secret')
     await page.getByTestId('publish').click()
-    await see('publish-result', 'NOPERM')
+    await see('publish-result', 'You cannot send messages here.')
+    expect(await page.getByTestId('publish-result').getAttribute('title')).toMatch(/^NOPERM/)
   })
 
   test('a name that is not allowed is refused with the reason', async () => {
     await openWithToken()
     await subscribe('channel', 'secret')
-    await see('notice', 'channel secret denied: NOPERM')
+    await see('notice', 'channel secret denied. You do not have access.')
+    await page.getByTitle(/^NOPERM/).waitFor()
     expect(await page.getByTestId('subscription').count()).toBe(1)
   })
 
@@ -131,11 +146,11 @@ describeInChromium('the page in Chromium', (browser) => {
     await openWithToken()
     expect(await bed.command('ACL', 'SETUSER', 'role:demo', 'resetchannels')).toBe('+OK\r\n')
     await see('notice', 'permissions-changed (4403)')
-    await see('notice', 'channel news denied: NOPERM')
+    await see('notice', 'channel news denied. You do not have access.')
     await see('status', 'Online')
     await page.locator('[data-testid=subscription][data-name=news][data-state=denied]').waitFor()
     await subscribe('pattern', 'room:*')
-    await see('notice', 'pattern room:* denied: NOPERM')
+    await see('notice', 'pattern room:* denied. You do not have access.')
     expect(await bed.publish('news', 'secret now')).toBe(0)
   })
 

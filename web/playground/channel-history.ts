@@ -74,8 +74,7 @@ export class ChannelHistory {
       return page
     } catch (error) {
       if (!(error instanceof RespcastError)) throw error
-      if (!this.#isClosed)
-        note.replaceChildren(...ruleHint('history', channel, error.prefix, error.message))
+      if (!this.#isClosed) note.replaceChildren(...ruleHint('history', channel, error.prefix))
       return undefined
     }
   }

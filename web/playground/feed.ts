@@ -14,7 +14,12 @@ type Arrival = 'live' | 'kept' | 'recovered'
 
 type Entry =
   | { readonly at: Date; readonly message: Message; readonly arrival: Arrival }
-  | { readonly at: Date; readonly notice: NoticeKind; readonly text: string }
+  | {
+      readonly at: Date
+      readonly notice: NoticeKind
+      readonly text: string
+      readonly reply: string
+    }
 
 /**
  * The live feed: newest first, bounded, drawn at most once per frame.
@@ -48,9 +53,10 @@ export class Feed {
     this.#add({ at: new Date(), message, arrival })
   }
 
-  addNotice(notice: NoticeKind, text: string): void {
+  /** @param reply The server's error reply, which becomes the tooltip. */
+  addNotice(notice: NoticeKind, text: string, reply = ''): void {
     this.#announcer.textContent = text
-    this.#add({ at: new Date(), notice, text })
+    this.#add({ at: new Date(), notice, text, reply })
   }
 
   /** A read of the history can overlap with the subscription's messages, or with an earlier read. */
@@ -116,7 +122,9 @@ function draw(entry: Entry, format: PayloadFormat): HTMLLIElement {
   time.dateTime = entry.at.toISOString()
   if ('notice' in entry) {
     const data = { testid: 'notice', notice: entry.notice }
-    return make('li', { className: 'notice', data }, time, make('p', { text: entry.text }))
+    const text = make('p', { text: entry.text })
+    text.title = entry.reply
+    return make('li', { className: 'notice', data }, time, text)
   }
   const { message, arrival } = entry
   const origin = make(

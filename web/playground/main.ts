@@ -1,14 +1,20 @@
-import { connect, RespcastError } from '../client/index.ts'
+import { denialText, onRecovery } from '../bindings/store/error-text.ts'
+import { connect } from '../client/index.ts'
 import type { RespcastClient, SubscriptionKind } from '../client/index.ts'
 import { byId } from './dom.ts'
 import { Feed } from './feed.ts'
 import { showSpan } from './format.ts'
+import { PublishResult } from './publish-result.ts'
+import { savedToken, saveToken } from './saved-token.ts'
 import { showCause, StatusBar } from './status-bar.ts'
 import { SubscriptionList } from './subscription-list.ts'
 
 const feed = new Feed()
 const status = new StatusBar()
 const subscriptions = new SubscriptionList(feed)
+const result = new PublishResult()
+/** The publishes that wait for their reply. A repeated Enter does not send one again. */
+const unconfirmed = new Set<string>()
 
 const tokenPanel = byId('token-panel', HTMLDetailsElement)
 const tokenField = byId('token', HTMLTextAreaElement)
@@ -19,6 +25,17 @@ const restoreButton = byId('restore', HTMLButtonElement)
 const dropHint = byId('drop-hint', HTMLParagraphElement)
 let client: RespcastClient | undefined
 let currentToken = ''
+
+// The second click of a double click would publish again, or hit the button that has moved under the pointer.
+document.addEventListener(
+  'click',
+  (event) => {
+    if (event.detail < 2 || !(event.target instanceof HTMLButtonElement)) return
+    event.preventDefault()
+    event.stopPropagation()
+  },
+  true,
+)
 
 byId('token-form', HTMLFormElement).addEventListener('submit', (event) => {
   event.preventDefault()
@@ -54,7 +71,11 @@ byId('publish-form', HTMLFormElement).addEventListener('submit', (event) => {
 })
 
 window.addEventListener('hashchange', () => takeToken())
-if (!takeToken()) tokenField.focus()
+if (!takeToken()) {
+  const token = savedToken()
+  if (token === undefined) tokenField.focus()
+  else logIn(token)
+}
 
 /** Removes a token from the address (`#token=...`), so that neither the history nor a copied address contains it. */
 function takeToken(): boolean {
@@ -70,10 +91,13 @@ function logIn(token: string): void {
   const next = connect(webSocketUrl(), { token, resume: true })
   client = next
   currentToken = token
+  saveToken(token)
+  result.show('')
   let wasOnline = false
   next.on('state', (state) => {
     // A client that was replaced shows nothing more.
     if (client !== next) return
+    saveToken(state.status === 'denied' || state.status === 'closed' ? undefined : token)
     showState(next)
     subscriptions.connection(state.status === 'online')
     const isLoss = state.status === 'denied' || (state.status === 'waiting' && wasOnline)
@@ -95,16 +119,22 @@ function logIn(token: string): void {
     const what = channel === undefined ? 'Permission revoked' : `Permission revoked: ${channel}`
     feed.addNotice('revoked', message === '' ? what : `${what} (${message})`)
   })
-  next.on('denied', ({ kind, name, message, presence }) => {
+  next.on('denied', (denial) => {
+    const { kind, name, message, presence } = denial
     // The presence panel reports its own denials and pauses.
     if (presence) return
     subscriptions.denied(kind, name)
-    feed.addNotice('denied', `Subscription to ${kind} ${name} denied: ${message}`)
+    feed.addNotice(
+      'denied',
+      `Subscription to ${kind} ${name} denied. ${denialText(denial)}`,
+      message,
+    )
   })
   next.on('granted', () => subscriptions.retry())
+  onRecovery(next, () => result.recover())
   next.on('paused', ({ kind, name, message, presence }) => {
     if (presence) return
-    feed.addNotice('gap', `Subscription to ${kind} ${name} paused: ${message}`)
+    feed.addNotice('gap', `Subscription to ${kind} ${name} paused. Trying again.`, message)
   })
   next.on('gap', ({ spanMs }) => {
     feed.addNotice('gap', `Gap: messages from the last ${showSpan(spanMs)} may be missing`)
@@ -137,22 +167,25 @@ function webSocketUrl(): string {
 }
 
 async function publish(): Promise<void> {
-  const result = byId('publish-result', HTMLParagraphElement)
   const payload = byId('publish-payload', HTMLInputElement)
   const channel = byId('publish-channel', HTMLInputElement).value
-  delete result.dataset['failed']
-  result.textContent = ''
+  const sender = client
+  if (!sender) return result.show('Connect with a token first.')
+  const message = JSON.stringify([channel, payload.value])
+  if (unconfirmed.has(message)) return
+  unconfirmed.add(message)
+  result.show('')
   try {
-    if (!client) throw new RespcastError('ERR_NOT_ONLINE', 'Connect first')
     const receivers =
-      client.state.status === 'idle'
+      sender.state.status === 'idle'
         ? await publishSeparately(channel, payload.value)
-        : await client.publish(channel, payload.value)
-    result.textContent = `Published to ${receivers} ${receivers === 1 ? 'receiver' : 'receivers'}`
+        : await sender.publish(channel, payload.value)
+    result.show(`Published to ${receivers} ${receivers === 1 ? 'receiver' : 'receivers'}`)
     payload.select()
   } catch (error) {
-    result.dataset['failed'] = ''
-    result.textContent = error instanceof Error ? error.message : String(error)
+    result.fail(error, sender.state)
+  } finally {
+    unconfirmed.delete(message)
   }
 }
 

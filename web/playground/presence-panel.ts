@@ -4,6 +4,7 @@ import type {
   PresenceRoom,
   RespcastClient,
 } from '../client/index.ts'
+import { RespcastError } from '../client/index.ts'
 import { byId, make } from './dom.ts'
 import { showTime } from './format.ts'
 import { ruleHint } from './rule-hint.ts'
@@ -43,8 +44,8 @@ export class PresencePanel {
     this.#room.addEventListener('status', () => this.#draw())
     this.#room.addEventListener('change', ({ detail }) => this.#changed(detail))
     for (const event of ['denied', 'paused'] as const) {
-      this.#room.addEventListener(event, ({ detail: { code, message } }) => {
-        this.#note.replaceChildren(...ruleHint('presence', channel, code, message))
+      this.#room.addEventListener(event, ({ detail: { code } }) => {
+        this.#note.replaceChildren(...ruleHint('presence', channel, code))
       })
     }
     this.#draw()
@@ -129,7 +130,9 @@ function stateForm(channel: string, setState: (state: string) => Promise<void>):
     event.preventDefault()
     result.textContent = ''
     setState(input.value).catch((error: unknown) => {
-      result.textContent = error instanceof Error ? error.message : String(error)
+      const isReply = error instanceof RespcastError && error.code === 'ERR_REPLY'
+      const reason = isReply ? `: ${error.message.slice(error.prefix?.length).trim()}` : ''
+      result.textContent = `Your state was not set${reason}.`
     })
   })
   return form

@@ -15,7 +15,6 @@ export function ruleHint(
   feature: keyof typeof FEATURES,
   channel: string,
   code: string | undefined,
-  message: string,
 ): (string | Node)[] {
   const { title, noRule, options, grant } = FEATURES[feature]
   if (code === noRule) {
@@ -25,5 +24,5 @@ export function ruleHint(
   if (code === 'NOPERM') {
     return [`${title} is denied. Your role needs `, make('code', { text: grant })]
   }
-  return [`${title} is unavailable: ${message}`]
+  return [`${title} is unavailable.`]
 }

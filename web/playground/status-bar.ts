@@ -49,13 +49,14 @@ export class StatusBar {
 }
 
 function reasonOf(state: ConnectionState): string {
-  if (state.status === 'denied') return showCause(state.cause)
-  if (state.status !== 'waiting' && state.status !== 'offline') return ''
-  return `${showCause(state.cause)}; retrying in ${showSpan(state.retryInMs)}`
+  const { status } = state
+  const isDown = status === 'denied' || status === 'waiting' || status === 'offline'
+  return isDown ? showCause(state.cause) : ''
 }
 
 /** A cause for people: `permissions-changed (4403): text`. */
 export function showCause(cause: Cause): string {
+  if (cause.name === 'lost' || cause.name === 'timeout') return 'the server cannot be reached'
   const code = cause.code === undefined ? '' : ` (${cause.code})`
   const text = cause.text === '' ? '' : `: ${cause.text}`
   return `${cause.name}${code}${text}`

@@ -81,7 +81,7 @@ describeInChromium('an operator at one gateway, and a page at another one', (bro
     await upstream.node.ask('PUBLISH', 'news', 'secret now')
 
     await see(page, 'notice', 'Connection closed: permissions-changed (4403)')
-    await see(page, 'notice', 'Subscription to channel news denied: NOPERM')
+    await see(page, 'notice', 'Subscription to channel news denied. You do not have access.')
     await page.locator('[data-testid=subscription][data-name=news][data-state=denied]').waitFor()
     await see(page, 'status', 'Online')
     expect(await page.getByTestId('message').allTextContents()).toHaveLength(1)

@@ -56,7 +56,9 @@ describeInChromium('two pages at two gateways of one Valkey', (browser) => {
 
     await fleet.upstream.kill()
     // Nothing is queued for a better time, and nothing is said to have arrived.
-    await expect.poll(() => publish(pages[1], 'lost')).toContain('TRYAGAIN')
+    await expect
+      .poll(() => publish(pages[1], 'lost'))
+      .toMatch(/^Your message (was not|may not have been) sent/)
     await fleet.upstream.start()
     for (const opened of pages) await see(opened, 'notice', 'Gap: messages from the last')
     // The link that publishes reconnects independently of the one that subscribes.
