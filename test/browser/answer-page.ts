@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Browser, Page } from 'playwright-core'
-import { expect } from 'vitest'
+import { expect, onTestFinished } from 'vitest'
 import { EXAMPLES, openPage, startExample } from './example.ts'
 
 export const ANSWER = readFileSync(join(EXAMPLES, 'streamed-answer/answer.txt'), 'utf8').trim()
@@ -22,16 +22,20 @@ const WORD_GATE = `
   }
   syncBuiltinESMExports()`
 
+/** The variables that make the model wait for standard input. */
+export const GATED = {
+  NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(WORD_GATE)}`,
+}
+
 /** Starts the streamed answer, held after its first sentence so that it cannot run ahead of a slow test. */
 export async function startAnswer(variables: Record<string, string> = {}, folder = EXAMPLES) {
   const { port, respPort, child, output } = await startExample(
     'streamed-answer',
-    {
-      ...variables,
-      NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(WORD_GATE)}`,
-    },
+    { ...variables, ...GATED },
     folder,
   )
+  // SIGTERM would wait for an answer that is held.
+  onTestFinished(() => void child.kill('SIGKILL'))
   const input = child.stdin
   let allowed = 1
   const allow = (count: number): void => {

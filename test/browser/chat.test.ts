@@ -85,7 +85,7 @@ describeInChromium('the chat in Chromium', (browser) => {
     await bob.say('Where are the notes?')
     await ann.expectMessages(`${BOB}: Where are the notes?`)
     await ann.say('See https://example.com/notes')
-    await unsent.getByText('Not sent: Links are not allowed in this chat.').waitFor()
+    await unsent.getByText('Links are not allowed in this chat.').waitFor()
 
     proxy.hold('down')
     await ann.say('  In the wiki.')
@@ -109,9 +109,9 @@ describeInChromium('the chat in Chromium', (browser) => {
       headers: { 'X-Demo-User': 'bob' },
     })
     expect(await stored.json()).toMatchObject([
-      { author: 'jwt:bob', text: 'Where are the notes?' },
-      { author: 'jwt:ann', text: 'In the wiki.' },
-      { author: 'jwt:ann', text: 'Under Releases.' },
+      { author: 'bob', text: 'Where are the notes?' },
+      { author: 'ann', text: 'In the wiki.' },
+      { author: 'ann', text: 'Under Releases.' },
     ])
   })
 

@@ -7,7 +7,7 @@ import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Bed } from './bed.ts'
 import { launchChromium } from './chromium.ts'
-import { EXAMPLES, PATIENCE } from './example.ts'
+import { EXAMPLES, PATIENCE, screenshots } from './example.ts'
 
 const HTML = readFileSync(join(EXAMPLES, 'page.html'), 'utf8')
 
@@ -45,6 +45,18 @@ describe('the example page without a bundler', () => {
     await page.goto(origin)
     await expect.poll(() => bed.publish('news:sport', '2 : 1'), PATIENCE).toBe(1)
     await page.getByText('news:sport: 2 : 1').waitFor()
+  })
+
+  test('says whether it is live, and where news may be missing', async () => {
+    const page = await browser.newPage()
+    await page.route('**/token', (route) => route.abort())
+    await page.goto(origin)
+    await page.getByText('Connecting…').waitFor()
+    await page.unrouteAll()
+    await page.getByText('Live').waitFor(PATIENCE)
+    await bed.command('CLIENT', 'KILL', 'TRANSPORT', 'websocket')
+    await page.getByText('Some news may be missing here.').waitFor(PATIENCE)
+    await screenshots(page, 'plain-page')
   })
 
   test('logs why it stays empty if its origin is not allowed', async () => {

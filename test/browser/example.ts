@@ -5,10 +5,11 @@ import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { Browser, Page } from 'playwright-core'
-import { expect, onTestFinished } from 'vitest'
+import { expect, onTestFinished, vi } from 'vitest'
+import { folderWith } from '../support/folder.ts'
 import { freePort } from '../support/network/free-port.ts'
 import { ROOT } from '../support/process.ts'
-import { complaintsOf } from './chromium.ts'
+import { complaintsOf, DESKTOP, PHONE } from './chromium.ts'
 
 /** The folder of the examples. */
 export const EXAMPLES = join(ROOT, 'web/examples')
@@ -16,28 +17,34 @@ const TSX = pathToFileURL(createRequire(import.meta.url).resolve('tsx')).href
 /** The longest wait for an example, on a busy machine. */
 export const PATIENCE = { timeout: 40_000 }
 
-/** Runs an example's server until the test ends. @returns Its HTTP port, the RESP port of its own Respcast, its process and its output. */
+/** Runs an example's server until the test ends, by default with new data. @returns Its HTTP port, the RESP port of its own Respcast, its process and its output. */
 export async function startExample(
   name: string,
   variables: Record<string, string> = {},
   folder = EXAMPLES,
   cwd?: string,
+  onEnd: (end: () => unknown) => void = onTestFinished,
 ) {
   const [port, respPort] = [Number(variables['PORT'] ?? (await freePort())), await freePort()]
   const script = join(folder, name, 'server.js')
   const args = existsSync(script) ? [script] : ['--import', TSX, script.replace(/js$/, 'ts')]
   const child = spawn(process.execPath, args, {
     cwd,
-    env: { PORT: String(port), RESP_PORT: String(respPort), ...variables },
+    env: {
+      PORT: String(port),
+      RESP_PORT: String(respPort),
+      TMPDIR: folderWith({}, onEnd),
+      ...variables,
+    },
   })
   const closed = once(child, 'close')
-  onTestFinished(async () => {
+  onEnd(async () => {
     child.kill()
     await closed
   })
   let output = ''
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (data) => (output += data))
-  await expect.poll(() => output, PATIENCE).toContain(`Open http://127.0.0.1:${port}`)
+  await vi.waitFor(() => expect(output).toContain(`Open http://127.0.0.1:${port}`), PATIENCE)
   return { port, respPort, child, output: () => output }
 }
 
@@ -55,4 +62,16 @@ export async function openPage(browser: Browser, port: number, path = '') {
 export async function screenshot(page: Page, name: string): Promise<void> {
   const folder = process.env['SCREENSHOTS']
   if (folder) await page.screenshot({ path: join(folder, `${name}.png`) })
+}
+
+/** The same at the widths of a phone and a desktop. */
+export async function screenshots(page: Page, name: string): Promise<void> {
+  if (!process.env['SCREENSHOTS']) return
+  const own = page.viewportSize() ?? DESKTOP
+  for (const size of [PHONE, DESKTOP]) {
+    await page.setViewportSize(size)
+    await page.waitForTimeout(500)
+    await screenshot(page, `${name}-${size.width}`)
+  }
+  await page.setViewportSize(own)
 }

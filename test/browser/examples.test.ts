@@ -90,7 +90,7 @@ describeInChromium('the streamed answer in Chromium', (browser) => {
     await page.getByLabel('Question').fill('Why?')
     for (let presses = 0; presses < 3; presses++) {
       await page.keyboard.press('Enter')
-      await page.getByRole('alert').filter({ hasText: 'Failed to fetch' }).waitFor()
+      await page.getByRole('alert').filter({ hasText: 'Your question got no answer.' }).waitFor()
     }
     expect(await page.locator('.user').allTextContents()).toEqual(['Why?'])
   })
@@ -107,10 +107,7 @@ describeInChromium('the streamed answer in Chromium', (browser) => {
     await page.locator('#status:not([data-status=online])').waitFor()
     await page.clock.runFor(18_000)
     // The hook tries to resume at once, and the backend is behind the same proxy.
-    await page
-      .getByRole('alert')
-      .filter({ hasText: /cannot be reached|Failed to fetch/ })
-      .waitFor()
+    await page.getByRole('alert').filter({ hasText: 'The chat cannot be reached.' }).waitFor()
     await proxy.accept()
     await page.locator('[aria-busy=true]').waitFor()
     streamRest()
@@ -132,7 +129,7 @@ describeInChromium('the streamed answer in Chromium', (browser) => {
     await ask(page)
 
     kill()
-    await page.getByRole('alert').filter({ hasText: 'producer was silent for 15000 ms' }).waitFor()
+    await page.getByRole('alert').filter({ hasText: 'The server stopped or restarted' }).waitFor()
     expect(await shown(page)).toBe('Nothing is lost. ')
     await screenshot(page, 'answer-killed')
   })

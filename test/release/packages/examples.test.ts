@@ -42,7 +42,8 @@ describe('on the packed packages', () => {
 
   test('with one line changed, it runs against two gateways on a platform', async () => {
     const changed = join(folder, 'fleet')
-    cpSync(join(folder, 'orders'), join(changed, 'orders'), { recursive: true })
+    for (const name of ['orders', 'common'])
+      cpSync(join(folder, name), join(changed, name), { recursive: true })
     const server = join(changed, 'orders/server.ts')
     const line = `const respcast = (await import('respcast/backend')).createBackend({ channels })`
     writeFileSync(server, readFileSync(server, 'utf8').replace(/^const respcast = .*/m, line))

@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto'
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { freePlace } from './layout.ts'
 import type { Card } from './schemas.ts'
 
 export interface Board {
@@ -53,7 +54,10 @@ export const db = {
     const stored = cards?.find((each) => each.id === card.id)
     if (stored && stored.version !== card.version) return { card: stored, isChanged: false }
     if (!cards || (!stored && cards.length >= MAX_CARDS)) return undefined
-    const next = { ...card, version: (stored?.version ?? 0) + 1 }
+    // Two pages can choose the same place for their new cards, so it is decided here.
+    const place = stored ? card : freePlace(cards)
+    if (!place) return undefined
+    const next = { ...card, ...place, version: (stored?.version ?? 0) + 1 }
     cards[stored ? cards.indexOf(stored) : cards.length] = next
     save()
     return { card: next, isChanged: true }

@@ -25,7 +25,7 @@ app.post('/api/token', respcast.tokenRoute({ user: userOf }))
 
 app.use('/api/boards/:id', async (request, response, next) => {
   if (await db.mayOpen(request.params.id, userOf(request), request.get('X-Share-Key'))) next()
-  else response.status(403).send('You do not have access.')
+  else response.status(403).json({ message: 'You do not have access.' })
 })
 
 app.get('/api/boards/:id', async ({ params }, response) => {
@@ -35,9 +35,9 @@ app.get('/api/boards/:id', async ({ params }, response) => {
 app.post('/api/boards/:id/cards', express.json(), async (request, response) => {
   const { id } = request.params
   const { data } = Card.safeParse(request.body)
-  if (!data) return void response.status(400).send('The card is invalid.')
+  if (!data) return void response.status(400).json({ message: 'The card is invalid.' })
   const saved = await db.saveCard(id, data)
-  if (!saved) return void response.status(409).send('The board is full.')
+  if (!saved) return void response.status(409).json({ message: 'The board is full.' })
 
   // Emit an unchanged card too: this may be the repeat of a request whose emit failed.
   const { card, isChanged } = saved

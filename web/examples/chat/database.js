@@ -1,4 +1,8 @@
-// Stands in for your database. It is in memory, so a restart resets it.
+// Stands in for your database.
+import { openData } from '../common/data.js'
+
+const { db, folder } = openData('chat')
+export { folder }
 
 /** Everyone with an account. */
 export const people = [
@@ -9,13 +13,20 @@ export const people = [
 ]
 
 const rooms = [
-  { id: 'general', owner: 'ann', members: ['ann', 'bob', 'cleo', 'dev'] },
-  { id: 'design', owner: 'ann', members: ['ann', 'bob'] },
-  { id: 'launch', owner: 'bob', members: ['bob', 'cleo'] },
+  { id: 'general', owner: 'ann' },
+  { id: 'design', owner: 'ann' },
+  { id: 'launch', owner: 'bob' },
 ]
 
-/** By author and ID, like a table with a unique key on both. */
-const messages = new Map()
+if (db.prepare('PRAGMA user_version').get().user_version === 0)
+  db.exec(`BEGIN;
+    CREATE TABLE members (room TEXT, person TEXT, UNIQUE (room, person));
+    CREATE TABLE messages (author TEXT, id TEXT, channel TEXT, text TEXT, time INTEGER, UNIQUE (author, id));
+    INSERT INTO members VALUES
+      ('general', 'ann'), ('general', 'bob'), ('general', 'cleo'), ('general', 'dev'),
+      ('design', 'ann'), ('design', 'bob'), ('launch', 'bob'), ('launch', 'cleo');
+    PRAGMA user_version = 1;
+    COMMIT`)
 
 /** Finds a person by ID, or returns undefined. */
 export function findPerson(id) {
@@ -27,28 +38,35 @@ export function findRoom(id) {
   return rooms.find((room) => room.id === id)
 }
 
+/** Lists the IDs of a room's members. */
+export function membersOf(room) {
+  const rows = db.prepare('SELECT person FROM members WHERE room = ?').all(room.id)
+  return rows.map(({ person }) => person)
+}
+
 /** Lists the rooms that a person is a member of. */
 export function roomsOf(personId) {
-  return rooms.filter((room) => room.members.includes(personId))
+  return rooms.filter((room) => membersOf(room).includes(personId))
 }
 
 /** Adds a person to a room, unless they are a member already. */
 export function addMember(room, personId) {
-  if (!room.members.includes(personId)) room.members.push(personId)
+  db.prepare('INSERT OR IGNORE INTO members VALUES (?, ?)').run(room.id, personId)
 }
 
 /** Removes a person from a room. */
 export function removeMember(room, personId) {
-  room.members = room.members.filter((member) => member !== personId)
+  db.prepare('DELETE FROM members WHERE room = ? AND person = ?').run(room.id, personId)
 }
 
 /** Stores a message, unless its author has used its ID before. IDs of different authors may be equal. */
-export function saveMessage(message) {
-  const key = JSON.stringify([message.author, message.id])
-  if (!messages.has(key)) messages.set(key, message)
+export function saveMessage({ author, id, channel, text }) {
+  const insert = db.prepare('INSERT OR IGNORE INTO messages VALUES (?, ?, ?, ?, ?)')
+  insert.run(author, id, channel, text, Date.now())
 }
 
-/** Lists the messages of a channel, oldest first. */
-export function messagesOf(channel) {
-  return [...messages.values()].filter((message) => message.channel === channel)
+/** Lists the last messages of a channel, oldest first. */
+export function messagesOf(channel, count) {
+  const select = db.prepare('SELECT * FROM messages WHERE channel = ? ORDER BY rowid DESC LIMIT ?')
+  return select.all(channel, count).toReversed()
 }

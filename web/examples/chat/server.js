@@ -7,13 +7,15 @@ import {
   addMember,
   findPerson,
   findRoom,
+  folder,
+  membersOf,
   messagesOf,
   people,
   removeMember,
   roomsOf,
   saveMessage,
 } from './database.js'
-import { MAX_LENGTH, schema } from './page/messages.js'
+import { MAX_LENGTH, schema, SHOWN_MESSAGES } from './page/messages.js'
 
 const isMember = (user, { room }) => roomsOf(user).some(({ id }) => id === room)
 
@@ -24,28 +26,31 @@ const channels = defineChannels({
   'inbox:{id}': { subscribe: (user, { id }) => user === id },
 })
 
-const { app, respcast } = await createApp(await buildPage(import.meta.dirname), channels)
+const { app, respcast } = await createApp(await buildPage(import.meta.dirname), folder, channels)
 
 const channelOf = (room) => `chat:${room.id}`
 const hereOf = (room) => `here:${room.id}`
 const inboxOf = (personId) => `inbox:${personId}`
 
 // Runs before a member's message is delivered. With RESPCAST_URL there is no plugin, and so no hook.
-app.respcast?.onPublish('chat:*', ({ channel, payload, user, id = randomUUID() }) => {
+app.respcast?.onPublish('chat:*', ({ channel, payload, sub, id = randomUUID() }) => {
   const text = textOf(payload)
   if (!text) return { reject: `A message needs 1 to ${MAX_LENGTH} characters.` }
   if (/https?:\/\//i.test(text)) return { reject: 'Links are not allowed in this chat.' }
-  // `user` comes from the verified token. A retry has the same `id`, so it is stored once.
-  saveMessage({ author: user, id, channel, text })
+  // `sub` comes from the verified token. A retry has the same `id`, so it is stored once.
+  saveMessage({ author: sub, id, channel, text })
   // Members get only what was checked.
-  return { payload: JSON.stringify({ text }) }
+  return { payload: JSON.stringify({ id, text }) }
 })
 
+// Public, because the demo's sign-in page lists everyone.
 app.get('/people', () => people)
 
 app.get('/rooms', (request) =>
   roomsOf(signedIn(request).id).map((room) => ({
     ...room,
+    members: membersOf(room),
+    isStored: Boolean(app.respcast),
     channel: channelOf(room),
     here: hereOf(room),
   })),
@@ -53,7 +58,7 @@ app.get('/rooms', (request) =>
 
 app.get('/rooms/:room/messages', (request) => {
   const room = roomsOf(signedIn(request).id).find(({ id }) => id === request.params.room)
-  return messagesOf(channelOf(room ?? fail(404, 'No such room')))
+  return messagesOf(channelOf(room ?? fail(404, 'No such room')), SHOWN_MESSAGES)
 })
 
 app.post(
@@ -67,18 +72,16 @@ app.post(
 app.put('/rooms/:room/members/:person', async (request, reply) => {
   const { room, person } = membershipToEdit(request)
   addMember(room, person.id)
-  await notify(room.members)
+  await respcast.recheck(person.id)
+  await notify(membersOf(room))
   return reply.code(204).send()
 })
 
 app.delete('/rooms/:room/members/:person', async (request, reply) => {
   const { room, person } = membershipToEdit(request)
   removeMember(room, person.id)
-  // Only tokens issued until now lose the room, so a later invitation works at once.
-  await Promise.all(
-    [channelOf(room), hereOf(room)].map((channel) => respcast.removeMember(channel, person.id)),
-  )
-  await notify([...room.members, person.id])
+  await respcast.recheck(person.id)
+  await notify([...membersOf(room), person.id])
   return reply.code(204).send()
 })
 

@@ -11,25 +11,27 @@ import { createBackend } from 'respcast/backend'
 const { env } = process
 
 /**
- * Serves the page in `folder`/public, and starts Respcast unless RESPCAST_URL names a deployment.
+ * Serves the page in `site`/public, and starts Respcast with its state in `folder`, unless RESPCAST_URL names a deployment.
  * Returns the web server and the backend API.
  */
-export async function createApp(folder, channels) {
+export async function createApp(site, folder, channels) {
   const app = fastify({ logger: { level: 'warn' } })
   const { url, respcast } = env.RESPCAST_URL
     ? existingDeployment(channels)
-    : await startRespcast(app, channels)
+    : await startRespcast(app, folder, channels)
   app.get('/*', async (request, reply) => {
     const [path] = request.url.split('?')
-    const file = await send(request.raw, path, { root: join(folder, 'public') })
+    const file = await send(request.raw, path, { root: join(site, 'public') })
     return reply.code(file.statusCode).headers(file.headers).send(file.stream)
   })
   app.get('/config.json', () => ({ url }))
   return { app, respcast }
 }
 
-/** Starts the web server on loopback, and prints its address. */
-export async function listen(app) {
+/** Starts the web server on loopback, and prints its address. At a signal, the process waits for `drain`, and exits. */
+export async function listen(app, drain = async () => {}) {
+  for (const signal of ['SIGINT', 'SIGTERM'])
+    process.once(signal, () => void drain().then(() => process.exit()))
   console.log(`Open ${await app.listen({ host: '127.0.0.1', port: Number(env.PORT ?? 3000) })}`)
 }
 
@@ -40,7 +42,9 @@ function existingDeployment(channels) {
   }
 }
 
-async function startRespcast(app, channels) {
+async function startRespcast(app, folder, channels) {
+  // A new `dir` would take over the state of another application in the working folder.
+  process.chdir(folder)
   const port = env.RESP_PORT ?? '6390'
   await app.register(plugin, {
     channels,
@@ -49,8 +53,7 @@ async function startRespcast(app, channels) {
     routes: ['websocket'],
     directives: {
       port,
-      dir: [[temporaryFolder()]],
-      'history-save': false,
+      dir: [[folder]],
       'jwt-issuer': 'respcast',
       'jwt-audience': 'respcast',
       'jwt-secret': randomBytes(32).toString('base64url'),
@@ -63,6 +66,5 @@ async function startRespcast(app, channels) {
 export function temporaryFolder() {
   const folder = mkdtempSync(join(tmpdir(), 'respcast-example-'))
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
-  for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit())
   return folder
 }

@@ -1,5 +1,4 @@
 // A stand-in for your database: one JSON file.
-import { randomUUID } from 'node:crypto'
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -9,15 +8,23 @@ export interface Order {
   org: string
   total: number
   status: 'open' | 'paid'
+  /** Names the request that created the order. */
+  key?: string
 }
 
 interface Data {
   members: Record<string, string[]>
   orders: Order[]
   jobs: Record<string, string>
+  runningJobs?: string[]
 }
 
 const PAGE_SIZE = 5
+const USERS = new Set(['ann', 'bob'])
+const OWNERS = new Map([
+  ['acme', 'ann'],
+  ['globex', 'ann'],
+])
 const FILE = process.env.ORDERS_FILE ?? join(tmpdir(), 'respcast-orders.json')
 
 function newOrder(id: number, org: string): Order {
@@ -42,6 +49,8 @@ function membersOf(org: string): string[] {
 }
 
 export const db = {
+  isUser: async (user: string) => USERS.has(user),
+  owner: async (org: string) => OWNERS.get(org),
   members: async (org: string) => membersOf(org),
   isMember: async (user: string, org: string) => membersOf(org).includes(user),
   mayRead: async (user: string, id: number) =>
@@ -54,18 +63,23 @@ export const db = {
     return { rows, pages: Math.ceil(all.length / PAGE_SIZE) }
   },
 
-  async addOrder(org: string) {
-    const order = newOrder(data.orders.length + 1, org)
+  /** Returns the earlier order for a repeated key, as with a unique index. */
+  async addOrder(org: string, key: string) {
+    const earlier = data.orders.find((each) => each.org === org && each.key === key)
+    if (earlier) return earlier
+    const order = { ...newOrder(data.orders.length + 1, org), key }
     data.orders.push(order)
     save()
     return order
   },
 
+  /** Pays only an open order, as `UPDATE … WHERE status = 'open'` does. Returns the status that it had. */
   async payOrder(org: string, id: number) {
     const order = data.orders.find((each) => each.org === org && each.id === id)
+    const status = order?.status
     if (order) order.status = 'paid'
     save()
-    return order
+    return status
   },
 
   async setMember(org: string, user: string, isMember: boolean) {
@@ -74,10 +88,19 @@ export const db = {
     save()
   },
 
-  async addJob(user: string) {
-    const id = randomUUID()
+  runningJobs: async () => data.runningJobs ?? [],
+
+  /** Returns false if the job exists. */
+  async addJob(user: string, id: string) {
+    if (Object.hasOwn(data.jobs, id)) return false
     data.jobs[id] = user
+    data.runningJobs = [...(data.runningJobs ?? []), id]
     save()
-    return id
+    return true
+  },
+
+  async endJob(id: string) {
+    data.runningJobs = data.runningJobs?.filter((each) => each !== id)
+    save()
   },
 }

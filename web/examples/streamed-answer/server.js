@@ -2,13 +2,18 @@ import { convertToModelMessages, streamText } from 'ai'
 import { answerChannels, answerRoutes } from 'respcast/answers'
 import { createApp, listen } from '../common/backend.js'
 import { buildPage } from '../common/build-page.js'
+import { openData } from '../common/data.js'
 import { model } from './model.js'
 
-// Your application takes the user from its session, and keeps each user's chats in its database.
+// Your application takes the user from its session.
 const user = () => 'demo'
-const chats = new Map()
 
-const { app, respcast } = await createApp(await buildPage(import.meta.dirname))
+const { db, folder } = openData('answer')
+db.exec('CREATE TABLE IF NOT EXISTS chats (key TEXT PRIMARY KEY, messages TEXT)')
+const select = db.prepare('SELECT messages FROM chats WHERE key = ?')
+const replace = db.prepare('REPLACE INTO chats VALUES (?, ?)')
+
+const { app, respcast } = await createApp(await buildPage(import.meta.dirname), folder)
 
 // One grant covers every answer, so a new answer needs no new token.
 app.post(
@@ -20,9 +25,10 @@ const routes = answerRoutes(respcast, {
   user,
   answer: async ({ messages, abortSignal }) =>
     streamText({ model, messages: await convertToModelMessages(messages), abortSignal }),
-  load: ({ key }) => chats.get(key),
-  save: ({ key, messages }) => chats.set(key, messages),
+  load: ({ key }) => JSON.parse(select.get(key)?.messages ?? '[]'),
+  save: ({ key, messages }) => replace.run(key, JSON.stringify(messages)),
 })
 app.all('/api/chat*', routes.handler.fastify)
 
-await listen(app)
+// Running answers finish before a restart.
+await listen(app, () => routes.drain())

@@ -1,3 +1,4 @@
+import { request, type RequestError } from '../../common/page/request.ts'
 import type { Board } from '../db.ts'
 import type { Card } from '../schemas.ts'
 
@@ -13,29 +14,17 @@ export const credentials: Record<string, string> = user
   ? { 'X-User': user }
   : { 'X-Share-Key': shareKey }
 
-export async function loadBoard(id: string): Promise<Board> {
-  const response = await fetch(`/api/boards/${id}`, {
-    headers: credentials,
-    cache: 'no-store',
-    signal: AbortSignal.timeout(10_000),
-  })
-  if (!response.ok) throw new Error(`The request failed with status ${response.status}`)
-  return response.json()
-}
+export const loadBoard = (id: string) => request<Board>('GET', `/api/boards/${id}`, credentials)
 
 /** Returns the stored card. Repeats the request through an outage, and throws if it is rejected. */
 export async function saveCard(id: string, card: Card, socketId: string): Promise<Card> {
+  const headers = { ...credentials, 'X-Socket-ID': socketId }
   for (let waitMs = 500; ; waitMs = Math.min(waitMs * 2, 5000)) {
-    const answer = await fetch(`/api/boards/${id}/cards`, {
-      method: 'POST',
-      headers: { ...credentials, 'Content-Type': 'application/json', 'X-Socket-ID': socketId },
-      body: JSON.stringify(card),
-      signal: AbortSignal.timeout(10_000),
-    })
-      .then(async (response) => ({ status: response.status, text: await response.text() }))
-      .catch(() => undefined)
-    if (answer?.status === 200) return JSON.parse(answer.text)
-    if (answer && answer.status < 500) throw new Error(answer.text)
+    try {
+      return await request<Card>('POST', `/api/boards/${id}/cards`, headers, card)
+    } catch (error) {
+      if ((error as RequestError).isRejection) throw error
+    }
     await new Promise((resolve) => setTimeout(resolve, waitMs * (0.5 + Math.random())))
   }
 }

@@ -1,7 +1,9 @@
-import { StrictMode } from 'react'
+import { StrictMode, type SubmitEvent } from 'react'
 import { createRoot } from 'react-dom/client'
 import { RespcastProvider, useChannel } from 'respcast/react'
+import { ignoreDoubleClicks } from '../../common/page/double-clicks.ts'
 import type { channels } from '../channels.ts'
+import { freePlace } from '../layout.ts'
 import { boardId, credentials, user } from './api.ts'
 import { Surface } from './surface.tsx'
 import { useCards } from './use-cards.ts'
@@ -13,13 +15,15 @@ declare module 'respcast/react' {
 }
 
 function Board({ id }: { id: string }) {
-  const { cards, save, shareKey, status, error } = useCards(id)
+  const { cards, unsent, save, shareKey, status, error } = useCards(id)
   if (status === 'denied') return <p role="alert">{error}</p>
 
-  function add(form: FormData) {
-    const text = form.get('text') as string
-    const y = 20 + ((cards.length * 10) % 70)
-    void save({ id: crypto.randomUUID(), version: 0, text, x: 17, y })
+  function add(event: SubmitEvent<HTMLFormElement>) {
+    event.preventDefault()
+    const text = new FormData(event.currentTarget).get('text') as string
+    event.currentTarget.reset()
+    const place = freePlace(cards) ?? { x: 50, y: 50 }
+    void save({ id: crypto.randomUUID(), version: 0, text, ...place })
   }
 
   return (
@@ -29,7 +33,7 @@ function Board({ id }: { id: string }) {
         <span role="status" className={status}>
           {status === 'live' ? `Live as ${user ?? 'a guest'}` : 'Connecting…'}
         </span>
-        <form action={add}>
+        <form onSubmit={add}>
           <input name="text" aria-label="New card" placeholder="New card" maxLength={60} required />
           <button>Add</button>
           <a href={shareKey && `?board=${id}#${shareKey}`} target="_blank">
@@ -38,7 +42,7 @@ function Board({ id }: { id: string }) {
         </form>
       </header>
       {error && <p role="alert">{error}</p>}
-      <Surface id={id} cards={cards} save={save} />
+      <Surface id={id} cards={cards} unsent={unsent} save={save} />
       <Activity id={id} />
     </>
   )
@@ -50,6 +54,8 @@ function Activity({ id }: { id: string }) {
   const last = value && `Last change: “${value.data.text}” by ${value.data.user ?? 'a guest'}`
   return <footer>{error ?? last ?? 'Drag a card, or move it with the arrow keys.'}</footer>
 }
+
+ignoreDoubleClicks()
 
 const url = import.meta.env.VITE_RESPCAST_URL ?? '/respcast'
 

@@ -25,14 +25,15 @@ const nameOf = (user: string) => (user.startsWith('guest~') ? `Guest ${user.slic
 interface Props {
   id: string
   cards: Card[]
+  /** Those of `cards` that are not stored yet. */
+  unsent: Card[]
   save: (card: Card) => Promise<void>
 }
 
 /** Draws the cards and cursors. A drag is only a preview: a card changes when its drop is stored. */
-export function Surface({ id, cards, save }: Props) {
+export function Surface({ id, cards, unsent, save }: Props) {
   const { peers, share } = usePointers(id)
   const [held, setHeld] = useState<Card | null>(null)
-  const [isSaving, setSaving] = useState(false)
   const grip = useRef<{ id: string; offset: Point; moved?: Card }>(null)
   const surface = useRef<HTMLElement>(null)
 
@@ -42,7 +43,7 @@ export function Surface({ id, cards, save }: Props) {
   }
 
   function grab(event: PointerEvent, card: Card) {
-    if (held || event.button !== 0) return
+    if (held || unsent.includes(card) || event.button !== 0) return
     const { x, y } = cursorOf(event)
     grip.current = { id: card.id, offset: { x: card.x - x, y: card.y - y } }
     event.currentTarget.setPointerCapture(event.pointerId)
@@ -62,16 +63,14 @@ export function Surface({ id, cards, save }: Props) {
   async function drop(card: Card | null = null) {
     grip.current = null
     setHeld(card)
-    setSaving(true)
     if (card) await save(card)
-    setSaving(false)
     setHeld(null)
     share({ held: null })
   }
 
   function nudge({ key }: KeyboardEvent, card: Card) {
     const step = STEPS[key]
-    if (step && !held) void drop({ ...card, ...add(card, step) })
+    if (step && !held && !unsent.includes(card)) void drop({ ...card, ...add(card, step) })
   }
 
   function previewOf(card: Card) {
@@ -97,7 +96,7 @@ export function Surface({ id, cards, save }: Props) {
           key={card.id}
           className={previewOf(card) ? 'card held' : 'card'}
           style={styleOf(previewOf(card) ?? card, card.text)}
-          aria-busy={isSaving && held?.id === card.id}
+          aria-busy={unsent.includes(card)}
           onPointerDown={(event) => grab(event, card)}
           onKeyDown={(event) => nudge(event, card)}
         >

@@ -1,8 +1,8 @@
 import { useState } from 'react'
 import { useConnection, useSubscription } from 'respcast/react'
+import { useUnsent } from '../../common/page/use-unsent.ts'
 import { api } from './api.js'
 import { Avatar } from './avatar.jsx'
-import { useOutgoing } from './outgoing.jsx'
 import { Room } from './room.jsx'
 import { Unread } from './unread.jsx'
 
@@ -13,8 +13,8 @@ export function Chat({ me, people }) {
   const connection = useConnection()
   const { rooms, hasFailed, reload } = useRooms(me)
   const status = hasFailed && connection.status === 'online' ? 'waiting' : connection.status
-  // Kept here, so that a message's failure is not lost while another room is open.
-  const outgoing = useOutgoing()
+  // Kept here, so that a removal from the open room does not lose a message's outcome.
+  const unsent = useUnsent(me.id)
   const [openId, setOpenId] = useState('general')
   const room = rooms?.find(({ id }) => id === openId)
 
@@ -39,7 +39,7 @@ export function Chat({ me, people }) {
           <Avatar name={me.name} /> {me.name}
         </a>
       </nav>
-      {room && <Room key={room.id} room={room} me={me} people={people} outgoing={outgoing} />}
+      {room && <Room room={room} me={me} people={people} unsent={unsent} />}
       {rooms && !room && <main className="empty">You are not a member of # {openId}.</main>}
     </div>
   )
@@ -51,8 +51,7 @@ function useRooms(me) {
   const { paused, reload } = useSubscription(`inbox:${me.id}`, {
     // `api` throws if the request fails, and the client then repeats it.
     async onChange() {
-      const response = await api('GET', '/rooms')
-      setRooms(await response.json())
+      setRooms(await api('GET', '/rooms'))
     },
   })
 

@@ -1,12 +1,15 @@
 import { StrictMode } from 'react'
 import { createRoot } from 'react-dom/client'
 import { RespcastProvider } from 'respcast/react'
+import { ignoreDoubleClicks } from '../../common/page/double-clicks.ts'
 import { api, myId, userHeader } from './api.js'
 import { Avatar } from './avatar.jsx'
 import { Chat } from './chat.jsx'
 
-const { url } = await (await api('GET', '/config.json')).json()
-const people = await (await api('GET', '/people')).json()
+ignoreDoubleClicks()
+
+const { url } = await api('GET', '/config.json')
+const people = await api('GET', '/people')
 const me = people.find(({ id }) => id === myId)
 
 createRoot(document.getElementById('root')).render(

@@ -1,18 +1,17 @@
-import { useState } from 'react'
+import { useAction } from '../../common/page/use-action.ts'
 import { api } from './api.js'
 import { Avatar } from './avatar.jsx'
 
 /** Lists who is online (from presence) and who else belongs to the room (from the database). */
 export function Members({ room, me, people, online }) {
-  const [problem, setProblem] = useState('')
+  const { run, problem } = useAction()
   const isOwner = room.owner === me.id
   const absent = people.filter(({ id }) => !online.some((member) => member.id === id))
   const offline = absent.filter(({ id }) => room.members.includes(id))
   const others = absent.filter(({ id }) => !room.members.includes(id))
 
   function edit(method, id) {
-    setProblem('')
-    api(method, `/rooms/${room.id}/members/${id}`).catch((error) => setProblem(error.message))
+    void run(`${method} ${id}`, () => api(method, `/rooms/${room.id}/members/${id}`))
   }
 
   function actionFor(id) {
@@ -31,10 +30,10 @@ export function Members({ room, me, people, online }) {
 
   return (
     <aside>
+      {problem && <p role="alert">{problem}</p>}
       <Group title="Online" entries={online} actionFor={actionFor} />
       <Group title="Offline" entries={offline} actionFor={actionFor} />
       {isOwner && <Group title="Not invited" entries={others} actionFor={actionFor} />}
-      {problem && <p role="alert">{problem}</p>}
     </aside>
   )
 }

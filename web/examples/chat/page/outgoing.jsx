@@ -1,48 +1,55 @@
-import { useState } from 'react'
-import { useRespcast } from 'respcast/react'
+import { useEffect, useEffectEvent } from 'react'
+import { usePublish } from 'respcast/react'
 
-let lastKey = 0
+const TIMEOUT_MS = 120_000
 
-/** Sends messages, and lists those that are pending or have failed. */
-export function useOutgoing() {
-  const client = useRespcast()
-  const [messages, setMessages] = useState([])
-  const remove = (key) => setMessages((all) => all.filter((each) => each.key !== key))
+/** A message from before a reload is not among these. It may have been delivered, so only its author may send it again. */
+const toSend = new WeakSet()
 
-  async function send(channel, text) {
-    const key = ++lastKey
-    setMessages((all) => [...all, { key, channel, text }])
-    try {
-      // Waits through an outage, and is delivered once even if it has to be sent again.
-      await client.publish(channel, { text }, { retry: true })
-      remove(key)
-    } catch (error) {
-      const problem = describe(error)
-      setMessages((all) => all.map((each) => (each.key === key ? { ...each, problem } : each)))
-    }
-  }
-
-  return { messages, send, remove }
+/** Makes a message that `Outgoing` sends once it is in the list. */
+export function newMessage(room, text) {
+  const message = { key: crypto.randomUUID(), room: room.id, channel: room.channel, text }
+  toSend.add(message)
+  return message
 }
 
-function describe({ message, mayBePublished }) {
-  const reason = message.replace(/^REJECTED /, '')
-  return `${mayBePublished ? 'May not have been sent' : 'Not sent'}: ${reason}`
-}
-
-/** Your messages to a channel that the server has not confirmed. */
-export function Outgoing({ channel, outgoing: { messages, remove } }) {
+/** Your messages that the server has not confirmed, of all rooms. */
+export function Outgoing({ room, unsent: { items, remove } }) {
   return (
     <ul className="outgoing" aria-label="Unsent messages">
-      {messages
-        .filter((message) => message.channel === channel)
-        .map(({ key, text, problem }) => (
-          <li key={key} className={problem ? undefined : 'pending'}>
-            <p>{text}</p>
-            {problem ? <small role="alert">{problem}</small> : <small>Sending…</small>}
-            {problem && <button onClick={() => remove(key)}>Dismiss</button>}
-          </li>
-        ))}
+      {items.map((message) => (
+        <Unsent key={message.key} room={room} message={message} remove={() => remove(message)} />
+      ))}
     </ul>
+  )
+}
+
+function Unsent({ room, message, remove }) {
+  const { publish, pending, error } = usePublish(message.channel)
+
+  // Waits through an outage, and is delivered once even if the client has to repeat it.
+  async function send() {
+    if (await publish({ text: message.text }, { timeoutMs: TIMEOUT_MS })) remove()
+  }
+  const sendIfNew = useEffectEvent(() => toSend.delete(message) && send())
+  useEffect(() => void sendIfNew(), [])
+
+  const isPending = pending || toSend.has(message)
+  return (
+    <li className={isPending ? 'pending' : undefined}>
+      <p>
+        {message.room !== room.id && <b># {message.room} </b>}
+        {message.text}
+      </p>
+      {isPending ? (
+        <small>Sending…</small>
+      ) : (
+        <>
+          <small role="alert">{error ?? 'Your message may not have been sent.'}</small>
+          <button onClick={() => void send()}>Try again</button>
+          <button onClick={remove}>Dismiss</button>
+        </>
+      )}
+    </li>
   )
 }

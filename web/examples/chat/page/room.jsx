@@ -4,20 +4,14 @@ import { readKey } from './api.js'
 import { Avatar } from './avatar.jsx'
 import { Composer } from './composer.jsx'
 import { Members } from './members.jsx'
-import { schema } from './messages.js'
-import { Outgoing } from './outgoing.jsx'
+import { newMessage, Outgoing } from './outgoing.jsx'
+import { useMessages } from './use-messages.js'
 
-const SHOWN_MESSAGES = 50
 const CLOCK = new Intl.DateTimeFormat(undefined, { timeStyle: 'short' })
 
 /** The messages and members of a room. */
-export function Room({ room, me, people, outgoing }) {
-  const { status, loading, value, position, gap, retry } = useChannel(room.channel, {
-    schema,
-    from: { last: SHOWN_MESSAGES },
-    initial: [],
-    reduce: (messages, message) => [...messages, message].slice(-SHOWN_MESSAGES),
-  })
+export function Room({ room, me, people, unsent }) {
+  const { status, loading, isLoaded, messages, position, mayLackSome } = useMessages(room)
   // This subscription is what makes you online in the room.
   const here = useChannel(room.here)
   const presence = usePresence(room.here)
@@ -26,14 +20,11 @@ export function Room({ room, me, people, outgoing }) {
     if (position) localStorage.setItem(readKey(room), position)
   }, [room, position])
 
-  // A removal and a new invitation can both happen between two loads of the rooms.
-  useEffect(() => retry(), [room, retry])
-
   // `members` is undefined in a room above `presence-max-list`, which has only a count.
   const online = [...(presence.members?.values() ?? [])].map(({ subject, info, state }) => ({
     id: subject,
     name: typeof info?.name === 'string' ? info.name : subject,
-    isTyping: state === 'typing',
+    isTyping: state === 'typing' && presence.status === 'live',
   }))
   const typing = online.filter(({ id, isTyping }) => isTyping && id !== me.id)
   // The server verifies `subject`. The database also has the names of authors who are offline.
@@ -43,23 +34,23 @@ export function Room({ room, me, people, outgoing }) {
     <>
       <main>
         <h2># {room.id}</h2>
-        <div className="messages" role="log" aria-label="Messages" tabIndex={0}>
-          {value.length === 0 && status !== 'denied' && (
-            <p className="empty">{loading ? 'Loading messages…' : 'No messages yet.'}</p>
+        <div key={room.id} className="messages" role="log" aria-label="Messages" tabIndex={0}>
+          {messages.length === 0 && status !== 'denied' && (
+            <p className="empty">{isLoaded ? 'No messages yet.' : 'Loading messages…'}</p>
           )}
           <ol>
-            {value.map(({ position: key, subject, time, data }) => (
+            {messages.map(({ key, author, time, text }) => (
               <li key={key}>
-                <Avatar name={nameOf(subject)} />
-                <b>{nameOf(subject)}</b>
+                <Avatar name={nameOf(author)} />
+                <b>{nameOf(author)}</b>
                 {time && <time dateTime={new Date(time).toISOString()}>{CLOCK.format(time)}</time>}
-                <p>{data.text}</p>
+                <p>{text}</p>
               </li>
             ))}
           </ol>
         </div>
-        <Outgoing channel={room.channel} outgoing={outgoing} />
-        {gap && <p role="alert">Some messages may be missing.</p>}
+        <Outgoing room={room} unsent={unsent} />
+        {mayLackSome && <p role="alert">Some messages may be missing.</p>}
         {status === 'denied' && <p role="alert">You have no access to this room.</p>}
         {(here.denial ?? presence.denial) && status === 'live' && (
           <p className="empty">Presence is not available.</p>
@@ -69,12 +60,15 @@ export function Room({ room, me, people, outgoing }) {
             `${typing.map(({ name }) => name).join(', ')} ${typing.length > 1 ? 'are' : 'is'} typing…`}
         </p>
         <Composer
+          key={room.channel}
           canSend={!loading && status !== 'denied'}
-          onSend={(text) => void outgoing.send(room.channel, text)}
+          onSend={(text) => unsent.add(newMessage(room, text))}
           setState={presence.setState}
         />
       </main>
-      {!presence.loading && <Members room={room} me={me} people={people} online={online} />}
+      {!presence.loading && (
+        <Members key={room.id} room={room} me={me} people={people} online={online} />
+      )}
     </>
   )
 }

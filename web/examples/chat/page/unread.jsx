@@ -1,18 +1,15 @@
-import { useEffect } from 'react'
 import { useChannel } from 'respcast/react'
 import { readKey } from './api.js'
 import { schema } from './messages.js'
 
 /** Counts the messages since you last read a room. Their channel has no presence, so you stay offline there. */
 export function Unread({ room, me }) {
-  const { status, value, gap, retry } = useChannel(room.channel, {
+  const { status, value, gap } = useChannel(room.channel, {
     schema,
     from: localStorage.getItem(readKey(room)) ?? 'start',
     initial: 0,
     reduce: (count, { subject }) => (subject === me.id ? count : count + 1),
   })
-  // As in `Room`, you may have been removed and invited again.
-  useEffect(() => retry(), [room, retry])
   const label = gap || status === 'denied' ? '?' : value
   return (
     label !== 0 && (

@@ -2,6 +2,7 @@ import { QueryClient, QueryClientProvider } from '@tanstack/react-query'
 import { StrictMode, useState } from 'react'
 import { createRoot } from 'react-dom/client'
 import { RespcastProvider, useSubscription } from 'respcast/react'
+import { ignoreDoubleClicks } from '../../common/page/double-clicks.ts'
 import type { channels } from '../channels.ts'
 import { Orders } from './orders.tsx'
 
@@ -55,6 +56,8 @@ function Inbox() {
     </aside>
   )
 }
+
+ignoreDoubleClicks()
 
 const queries = new QueryClient()
 const url = import.meta.env.VITE_RESPCAST_URL ?? '/respcast'

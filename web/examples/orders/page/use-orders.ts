@@ -1,15 +1,22 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useEffect } from 'react'
 import { useSubscription } from 'respcast/react'
+import { request } from '../../common/page/request.ts'
 import type { Order } from '../db.ts'
-import { api } from './api.ts'
+
+interface Loaded {
+  rows: Order[]
+  pages: number
+  owner: string
+  members: string[]
+}
 
 /** Keeps a page of an organization's orders equal to the database. */
 export function useOrders(org: string, page: number) {
   const queries = useQueryClient()
   const query = useQuery({
     queryKey: ['orders', org, page],
-    queryFn: () => api<{ rows: Order[]; pages: number }>(`orgs/${org}/orders?page=${page}`),
+    queryFn: () => request<Loaded>('GET', `/api/orgs/${org}/orders?page=${page}`),
     // A query fails at once, also while offline. The subscription repeats it, and is `pending` meanwhile.
     retry: false,
     networkMode: 'always',
@@ -31,6 +38,6 @@ export function useOrders(org: string, page: number) {
     if (query.isError && status === 'live') reload()
   }, [query.isError, status, reload])
 
-  const { rows = [], pages } = query.data ?? {}
-  return { rows, pages, error, failure: query.error, isLive: status === 'live' && query.isSuccess }
+  const isLive = status === 'live' && query.isSuccess
+  return { data: query.data, error, failure: query.error?.message, isLive }
 }
