@@ -72,6 +72,14 @@ async function say(page: Page, text: string): Promise<void> {
   await button(page, 'Send').click()
 }
 
+/** Loads a page again. The old one is gone before `mend` restores the network. */
+async function reloadAfter(page: Page, mend: () => Promise<void>): Promise<void> {
+  const url = page.url()
+  await page.goto('about:blank')
+  await mend()
+  await page.goto(url)
+}
+
 async function addOrder(page: Page): Promise<number> {
   const { id } = await (await orders('orders', {})).json()
   await page.getByRole('cell', { name: `${id}`, exact: true }).waitFor()
@@ -250,6 +258,31 @@ describeInChromium('the screens', (browser) => {
         await button(page, 'Invite Bob').click()
         await button(page, 'Remove Bob').waitFor()
         return removals
+      },
+    ],
+    [
+      'chat',
+      'a retry of a message whose reply was lost',
+      async (page, { proxy }) => {
+        const stored = async () =>
+          (await chat('/rooms/general/messages')).filter(({ text }) => text === 'Only once')
+        // This shows that the page has its token for publishing.
+        await say(page, 'Beforehand')
+        await page.getByRole('log').getByText('Beforehand').waitFor()
+        await page.locator('.outgoing li').waitFor({ state: 'detached' })
+        proxy.hold('down')
+        await say(page, 'Only once')
+        await poll(stored).toHaveLength(1)
+        await reloadAfter(page, async () => {
+          proxy.cutAll()
+          proxy.release()
+        })
+        await button(page, 'Try again').click()
+        await page.locator('.outgoing li').waitFor({ state: 'detached' })
+        await say(page, 'Afterwards')
+        await page.getByRole('log').getByText('Afterwards').waitFor()
+        expect(await stored()).toHaveLength(1)
+        return page.getByText('Only once').count()
       },
     ],
     [
@@ -466,11 +499,7 @@ describeInChromium('the screens', (browser) => {
       await marked.waitFor()
       await poll(() => warnsOnLeaving(page)).toBe(true)
 
-      // The old page is gone before the network returns.
-      const url = page.url()
-      await page.goto('about:blank')
-      await proxy.accept()
-      await page.goto(url)
+      await reloadAfter(page, () => proxy.accept())
       await row.finish?.(page)
       await poll(() => row.stored(text)).toHaveLength(1)
       await marked.waitFor({ state: 'detached' })

@@ -56,7 +56,7 @@ function reasonOf(state: ConnectionState): string {
 
 /** A cause for people: `permissions-changed (4403): text`. */
 export function showCause(cause: Cause): string {
-  if (cause.name === 'lost' || cause.name === 'timeout') return 'the server cannot be reached'
+  if (cause.name === 'lost' || cause.name === 'timeout') return 'The server cannot be reached.'
   const code = cause.code === undefined ? '' : ` (${cause.code})`
   const text = cause.text === '' ? '' : `: ${cause.text}`
   return `${cause.name}${code}${text}`

@@ -17,7 +17,7 @@ const MAX_CARDS = 100
 const FILE = process.env.BOARD_FILE ?? join(tmpdir(), 'respcast-board.json')
 const FIRST_CARDS = [
   { text: 'Write the release notes', x: 17, y: 20 },
-  { text: 'Record a demo', x: 17, y: 40 },
+  { text: 'Record a demo', x: 17, y: 37 },
   { text: 'Invite beta testers', x: 50, y: 20 },
   { text: 'Choose a name', x: 83, y: 20 },
 ].map((card) => ({ ...card, id: randomUUID(), version: 1 }))

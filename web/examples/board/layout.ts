@@ -5,7 +5,7 @@ const [WIDTH, HEIGHT] = [28, 16]
 
 /** The places for a new card, column by column. */
 const PLACES = [17, 50, 83].flatMap((x) =>
-  Array.from({ length: 37 }, (_, at) => ({ x, y: 20 + at * 2 })),
+  Array.from({ length: 71 }, (_, at) => ({ x, y: 20 + at })),
 )
 
 /** Finds the first place where a new card covers no other. */

@@ -33,8 +33,8 @@ const hereOf = (room) => `here:${room.id}`
 const inboxOf = (personId) => `inbox:${personId}`
 
 // Runs before a member's message is delivered. With RESPCAST_URL there is no plugin, and so no hook.
-app.respcast?.onPublish('chat:*', ({ channel, payload, sub, id = randomUUID() }) => {
-  const text = textOf(payload)
+app.respcast?.onPublish('chat:*', ({ channel, payload, sub, id: publishId }) => {
+  const { text, id = publishId ?? randomUUID() } = messageOf(payload)
   if (!text) return { reject: `A message needs 1 to ${MAX_LENGTH} characters.` }
   if (/https?:\/\//i.test(text)) return { reject: 'Links are not allowed in this chat.' }
   // `sub` comes from the verified token. A retry has the same `id`, so it is stored once.
@@ -85,12 +85,13 @@ app.delete('/rooms/:room/members/:person', async (request, reply) => {
   return reply.code(204).send()
 })
 
-/** Returns undefined for a malformed payload. A hook that throws would make the page retry. */
-function textOf(payload) {
+/** Returns no text for a malformed payload. A hook that throws would make the page retry. */
+function messageOf(payload) {
   try {
-    return v.parse(schema, JSON.parse(payload)).text.trim()
+    const { id, text } = v.parse(schema, JSON.parse(payload))
+    return { id, text: text.trim() }
   } catch {
-    return undefined
+    return {}
   }
 }
 

@@ -5,6 +5,6 @@ export const SHOWN_MESSAGES = 50
 
 /** The backend's hook rejects a message of another shape. The page skips one that a trusted publisher has sent. */
 export const schema = v.object({
-  id: v.optional(v.string()),
+  id: v.optional(v.pipe(v.string(), v.maxLength(64))),
   text: v.pipe(v.string(), v.maxLength(MAX_LENGTH)),
 })

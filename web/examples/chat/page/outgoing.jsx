@@ -3,12 +3,12 @@ import { usePublish } from 'respcast/react'
 
 const TIMEOUT_MS = 120_000
 
-/** A message from before a reload is not among these. It may have been delivered, so only its author may send it again. */
+/** A message from before a reload is not among these. It may have been rejected, so its author decides whether to send it again. */
 const toSend = new WeakSet()
 
 /** Makes a message that `Outgoing` sends once it is in the list. */
 export function newMessage(room, text) {
-  const message = { key: crypto.randomUUID(), room: room.id, channel: room.channel, text }
+  const message = { id: crypto.randomUUID(), room: room.id, channel: room.channel, text }
   toSend.add(message)
   return message
 }
@@ -18,7 +18,7 @@ export function Outgoing({ room, unsent: { items, remove } }) {
   return (
     <ul className="outgoing" aria-label="Unsent messages">
       {items.map((message) => (
-        <Unsent key={message.key} room={room} message={message} remove={() => remove(message)} />
+        <Unsent key={message.id} room={room} message={message} remove={() => remove(message)} />
       ))}
     </ul>
   )
@@ -27,9 +27,10 @@ export function Outgoing({ room, unsent: { items, remove } }) {
 function Unsent({ room, message, remove }) {
   const { publish, pending, error } = usePublish(message.channel)
 
-  // Waits through an outage, and is delivered once even if the client has to repeat it.
+  // Waits through an outage. Because of the ID, a message that is sent again is stored and shown once.
   async function send() {
-    if (await publish({ text: message.text }, { timeoutMs: TIMEOUT_MS })) remove()
+    const { id, text } = message
+    if (await publish({ id, text }, { timeoutMs: TIMEOUT_MS })) remove()
   }
   const sendIfNew = useEffectEvent(() => toSend.delete(message) && send())
   useEffect(() => void sendIfNew(), [])

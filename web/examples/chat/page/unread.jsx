@@ -7,10 +7,11 @@ export function Unread({ room, me }) {
   const { status, value, gap } = useChannel(room.channel, {
     schema,
     from: localStorage.getItem(readKey(room)) ?? 'start',
-    initial: 0,
-    reduce: (count, { subject }) => (subject === me.id ? count : count + 1),
+    initial: new Set(),
+    reduce: (unread, { subject, data, position }) =>
+      subject === me.id ? unread : new Set(unread).add(`${subject} ${data.id ?? position}`),
   })
-  const label = gap || status === 'denied' ? '?' : value
+  const label = gap || status === 'denied' ? '?' : value.size
   return (
     label !== 0 && (
       <span className="unread" title="Unread messages">
