@@ -2,13 +2,13 @@ import { chromium } from 'playwright-core'
 import type { Browser, BrowserContext, Request } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { shellOptions } from '../../browser/chromium.ts'
+import { clickTwice, warnsOnLeaving } from '../../browser/screens/gestures.ts'
 import { folderWith } from '../../support/folder.ts'
 import { pinned } from '../../support/programs/packaged.ts'
 import { NextProject, PATIENCE, type Mode } from './next-project.ts'
 import { counted, NextTab } from './next-tab.ts'
 
 const REMOVED = 'A moderator removed you from the lobby.'
-const NO_ACCESS = 'You do not have access.'
 const UNAVAILABLE = 'The chat is unavailable. Try again in a moment.'
 const SIGNALS = ['SIGTERM', 'SIGKILL'] as const
 /** It outlasts the test, so every step happens in mid-answer. */
@@ -402,7 +402,7 @@ describe.each<Mode>(['production', 'development'])('in %s, with two processes', 
     const [ann, bob] = [await visit('ann'), await visit('bob', project.second)]
     const token = await tokenOf(bob)
     await ann.button('Remove bob').click()
-    await bob.expectAlert(NO_ACCESS)
+    await bob.expectAlert(REMOVED)
     await ann.expectOnline('ann')
     await ann.say('members only')
     await bob.inspect(`${mode}-removed`)
@@ -413,7 +413,7 @@ describe.each<Mode>(['production', 'development'])('in %s, with two processes', 
     await bob.ask('Who is online?')
     await bob.answers.getByText(/I can see no one.*Stop\./).waitFor()
     await bob.idle()
-    await bob.expectAlert(NO_ACCESS)
+    await bob.expectAlert(REMOVED)
     expect(await bob.badges()).toBe(0)
     await bob.page.reload()
     await bob.expectAlert(REMOVED)
@@ -422,11 +422,43 @@ describe.each<Mode>(['production', 'development'])('in %s, with two processes', 
     expect((await readHistory(await tokenOf(bob))).status).toBe(403)
   })
 
+  test('runs an action once for a double click, and shows its result in other tabs', async () => {
+    const [ann, bob] = [await visit('ann'), await visit('bob', project.second)]
+    const other = await secondTab(ann)
+    await clickTwice(ann.button('Remove bob'), () => ann.button('Readmit bob').waitFor())
+    await other.button('Readmit bob').waitFor()
+    await bob.expectAlert(REMOVED)
+
+    await ann.page.getByLabel('Question').fill(ENDLESS)
+    await clickTwice(ann.button('Ask'), () => ann.button('Stop').waitFor())
+    await ann.countsPast((await ann.countsPast(2)) + 10)
+    await ann.button('Stop').click()
+    await ann.idle()
+    await other.button('Readmit bob').click()
+    await bob.live()
+    await expect.poll(() => ann.button('Readmit').count(), PATIENCE).toBe(0)
+  })
+
+  test('shows nobody as online in an outage, and warns of an unsent message until it ends', async () => {
+    const ann = await visit('ann')
+    await ann.expectOnline('ann')
+    await stopRespcast('SIGTERM')
+    await ann.expectOnline()
+    await ann.send('kept')
+    expect(await warnsOnLeaving(ann.page)).toBe(true)
+    await ann.expectAlert('There is no connection. Your message was not sent.')
+    await project.startRespcast()
+    await ann.expectAlert('Your message was not sent. Try again.')
+    await ann.button('Send').click()
+    await ann.expectMessages('ann: kept')
+    await expect.poll(() => warnsOnLeaving(ann.page), PATIENCE).toBe(false)
+  })
+
   test('readmits a member only for a moderator, and his open page returns to the room', async () => {
     const [ann, bob] = [await visit('ann'), await visit('bob', project.second)]
     const { loads } = bob
     await ann.button('Remove bob').click()
-    await bob.expectAlert(NO_ACCESS)
+    await bob.expectAlert(REMOVED)
     await ann.button('Readmit bob').waitFor()
     const request = await intercept(ann, 'Readmit bob')
     const headers = { 'next-action': request.headers()['next-action'] ?? '', origin: project.first }
@@ -444,7 +476,7 @@ describe.each<Mode>(['production', 'development'])('in %s, with two processes', 
 
   test.each([
     ['Delete hello', 'Deleted by a moderator'],
-    ['Remove bob', NO_ACCESS],
+    ['Remove bob', REMOVED],
   ])('runs the action "%s" only for a moderator', async (button, effect) => {
     const [ann, bob] = [await visit('ann'), await visit('bob')]
     await bob.say('hello')

@@ -1,25 +1,31 @@
 'use client'
 
-import { useState } from 'react'
+import { useRef, useState } from 'react'
 import { useRespcastChat } from 'respcast/ai/react'
 
 export function Assistant({ id, stored }) {
-  const { messages, sendMessage, stop, status, error } = useRespcastChat({
+  const { messages, sendMessage, stop, status, errorText } = useRespcastChat({
     id,
     messages: stored,
   })
   const [text, setText] = useState('')
+  const log = useRef(null)
   const busy = status === 'submitted' || status === 'streaming'
 
   function ask(event) {
     event.preventDefault()
     void sendMessage({ text })
     setText('')
+    // The log is reversed, so this is its end.
+    log.current.scrollTop = 0
   }
+
+  // Stop takes the place of Ask, so it ignores the second click of a double click.
+  const cancel = (event) => event.detail < 2 && stop()
 
   return (
     <>
-      <div role="log" aria-label="Answers" aria-busy={busy} tabIndex={0}>
+      <div ref={log} role="log" aria-label="Answers" aria-busy={busy} tabIndex={0}>
         <ol>
           {messages.map((message) => (
             <li key={message.id} className={message.role}>
@@ -30,7 +36,7 @@ export function Assistant({ id, stored }) {
         </ol>
       </div>
       <form onSubmit={ask}>
-        {error && <p role="alert">{error.message}</p>}
+        {errorText && <p role="alert">{errorText}</p>}
         <input
           aria-label="Question"
           placeholder="Who is online?"
@@ -39,7 +45,7 @@ export function Assistant({ id, stored }) {
         />
         <button disabled={busy || !text}>Ask</button>
         {busy && (
-          <button type="button" onClick={() => stop()}>
+          <button type="button" onClick={cancel}>
             Stop
           </button>
         )}

@@ -4,3 +4,4 @@ import { channels } from './channels.js'
 export const respcast = createBackend({ channels })
 
 export const ROOM = 'room:lobby'
+export const MEMBERS = 'room:lobby:members'

@@ -15,6 +15,11 @@ export const channels = defineChannels({
     subscribe: isMember,
     publish: isMember,
   },
+  // A message says that the members have changed. Removed users get it too.
+  'room:{id}:members': {
+    history: true,
+    subscribe: (user, { id }) => id === 'lobby',
+  },
   'answer:{owner}:{id}': {
     history: true,
     subscribe: (user, { owner }) => user === owner,

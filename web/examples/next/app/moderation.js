@@ -3,7 +3,7 @@
 import { refresh } from 'next/cache'
 import { db } from '../demo/db.js'
 import { currentUser, isModerator, USERS } from '../demo/session.js'
-import { respcast, ROOM } from './backend.js'
+import { MEMBERS, respcast, ROOM } from './backend.js'
 
 export async function deleteMessage(id) {
   await requireModerator()
@@ -31,15 +31,19 @@ export async function removeMember(user) {
   // Store the removal first, so that no new token grants the room.
   const message = 'A moderator removed you from the lobby.'
   await db.removals.set(user, { user, message })
-  await respcast.recheck(user)
-  refresh()
+  await membersChanged(user)
 }
 
 export async function readmitMember(user) {
   await requireModerator()
 
   await db.removals.delete(user)
+  await membersChanged(user)
+}
+
+async function membersChanged(user) {
   await respcast.recheck(user)
+  await respcast.publish(MEMBERS, {})
   refresh()
 }
 

@@ -2,8 +2,8 @@ import { db } from '../demo/db.js'
 import { currentUser, isModerator, USERS } from '../demo/session.js'
 import { SignIn } from './account.jsx'
 import { Assistant } from './assistant.jsx'
-import { respcast, ROOM } from './backend.js'
-import { Room } from './room.jsx'
+import { MEMBERS, respcast, ROOM } from './backend.js'
+import { RefreshOn, Room } from './room.jsx'
 
 export default async function Page() {
   const user = await currentUser()
@@ -16,6 +16,7 @@ export default async function Page() {
       <section aria-label="Lobby">
         <h2>Lobby</h2>
         <Lobby user={user} />
+        <RefreshOn name={MEMBERS} />
       </section>
       <section aria-label="Assistant">
         <h2>Your private assistant</h2>

@@ -1,9 +1,15 @@
 'use client'
 
 import { useRouter } from 'next/navigation'
-import { useState } from 'react'
-import { useChannel, usePresence, usePublish } from 'respcast/react'
+import { useEffect, useState } from 'react'
+import { useChannel, usePresence, usePublish, useSubscription } from 'respcast/react'
 import { deleteMessage, readmitMember, removeMember } from './moderation.js'
+
+export function RefreshOn({ name }) {
+  const router = useRouter()
+  useSubscription(name, { onMessage: () => router.refresh() })
+  return null
+}
 
 export function Room({ name, snapshot, user, users, removed, moderator }) {
   const router = useRouter()
@@ -13,7 +19,8 @@ export function Room({ name, snapshot, user, users, removed, moderator }) {
     itemKey: (message) => message.id,
     onGap: () => router.refresh(),
   })
-  const online = usePresence(name).subjects
+  const presence = usePresence(name)
+  const online = presence.status === 'live' ? presence.subjects : []
 
   if (error) return <p role="alert">{error}</p>
 
@@ -64,6 +71,15 @@ function Composer({ name }) {
   const { publish, pending, error } = usePublish(name)
   const [text, setText] = useState('')
 
+  // The browser warns before a reload loses a message that is not sent.
+  const isUnsent = pending || Boolean(error && text)
+  useEffect(() => {
+    if (!isUnsent) return
+    const warn = (event) => event.preventDefault()
+    addEventListener('beforeunload', warn)
+    return () => removeEventListener('beforeunload', warn)
+  }, [isUnsent])
+
   async function send(event) {
     event.preventDefault()
     if (await publish({ text })) setText('')
@@ -95,12 +111,16 @@ function RemovedMember({ id }) {
 function Moderate({ verb, what, run }) {
   const [failed, setFailed] = useState(false)
 
+  function click(event) {
+    // After the first click of a double click, another button may be here.
+    if (event.detail > 1) return
+    setFailed(false)
+    run().catch(() => setFailed(true))
+  }
+
   return (
     <>
-      <button
-        aria-label={`${verb} ${what}`}
-        onClick={() => run().catch(() => setFailed(true))}
-      >
+      <button aria-label={`${verb} ${what}`} onClick={click}>
         {verb}
       </button>
       {failed && <small role="alert">That failed. Try again.</small>}
