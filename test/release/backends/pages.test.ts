@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { decodeJwt } from 'jose'
 import { describe, expect, test } from 'vitest'
 import { describeInChromium } from '../../browser/chromium.ts'
-import { screenshot } from '../../browser/example.ts'
+import { screenshot, screenshots } from '../../browser/example.ts'
 import { FRAMEWORKS } from './backends.ts'
 import { add, assertStatus, poll, press, shown, startSite } from './site.ts'
 import { PATIENCE } from './stack.ts'
@@ -194,6 +194,31 @@ describeInChromium('the guide in a browser', (browser) => {
 user = User.objects.get(pk=2)
 with transaction.atomic(): ${code}`)
     await assertStatus(bob, 'denied')
+  })
+
+  test('Django lets only the owner remove members', async () => {
+    const site = await start(FRAMEWORKS.Django)
+    const bob = await site.logIn('bob')
+    expect(await bob.getByRole('button', { name: 'Remove' }).count()).toBe(0)
+    const form = { csrfmiddlewaretoken: await bob.locator('[type=hidden]').first().inputValue() }
+    const response = await bob.request.post(`${site.origin}/teams/1/remove/1/`, { form })
+    expect(response.status()).toBe(403)
+    expect(await site.query('select user_id from teams_membership')).toEqual([[1], [2]])
+  })
+
+  test('Django adds a task once for a double click, and reports a failure until it has one', async () => {
+    const site = await start(FRAMEWORKS.Django)
+    const ann = await site.logIn('ann')
+    await ann.fill('[name=title]', 'once')
+    await site.without('web', async () => {
+      await press(ann, 'Add')
+      await ann.getByText('The server did not confirm this.').waitFor()
+      await screenshots(ann, 'django-failure')
+    })
+    await ann.getByRole('button', { name: 'Add' }).dblclick()
+    await site.assertEqual([ann], ['once'])
+    expect(await ann.locator('output').isVisible()).toBe(false)
+    expect(await ann.inputValue('[name=title]')).toBe('')
   })
 
   test('Django shows no login page in the element, with LoginRequiredMiddleware', async () => {

@@ -9,6 +9,7 @@ class Team(models.Model):
 class Membership(models.Model):
     team = models.ForeignKey(Team, models.CASCADE)
     user = models.ForeignKey(settings.AUTH_USER_MODEL, models.CASCADE)
+    is_owner = models.BooleanField(db_default=False)
 
 
 class Task(models.Model):

@@ -15,9 +15,19 @@ def team_of(request, pk):
     return get_object_or_404(Team, pk=pk, membership__user=request.user)
 
 
+def removable(request, team):
+    """The members whom an owner may remove. None for any other user."""
+    members = team.membership_set
+    if members.filter(user=request.user, is_owner=True).exists():
+        return members.filter(is_owner=False)
+    return None
+
+
 @login_required
 def team(request, pk):
-    return render(request, "team.html", {"team": team_of(request, pk)})
+    team = team_of(request, pk)
+    context = {"team": team, "removable": removable(request, team)}
+    return render(request, "team.html", context)
 
 
 def tasks(request, pk):
@@ -31,5 +41,8 @@ def tasks(request, pk):
 
 @require_POST
 def remove(request, pk, user_id):
-    team_of(request, pk).membership_set.filter(user_id=user_id).delete()
+    members = removable(request, team_of(request, pk))
+    if members is None:
+        raise PermissionDenied
+    members.filter(user_id=user_id).delete()
     return redirect("team", pk)

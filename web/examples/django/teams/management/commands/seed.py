@@ -6,7 +6,7 @@ from teams.models import Membership, Team
 
 
 class Command(BaseCommand):
-    help = "Creates two teams, and ann and bob in the first. A password is its name."
+    help = "Creates two teams, the first with ann as owner and bob. A password is its name."
 
     def handle(self, **options):
         team = Team.objects.create(name="Kitchen")
@@ -14,4 +14,6 @@ class Command(BaseCommand):
         users = User.objects.bulk_create(
             User(username=name, password=make_password(name)) for name in ["ann", "bob"]
         )
-        Membership.objects.bulk_create(Membership(team=team, user=u) for u in users)
+        Membership.objects.bulk_create(
+            Membership(team=team, user=u, is_owner=u.username == "ann") for u in users
+        )
