@@ -53,7 +53,9 @@ describeInChromium('an example that restarts', (browser) => {
     }
 
     await ask('First?', 0)
-    await Promise.all([site.restart('SIGTERM'), allow(ANSWER.split(/\s+/).length)])
+    const restarted = site.restart('SIGTERM')
+    allow(ANSWER.split(/\s+/).length)
+    await restarted
     await page.reload()
     await poll(() => page.locator('[aria-busy=false] .assistant').allTextContents()).toEqual([
       ANSWER,

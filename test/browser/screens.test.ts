@@ -169,6 +169,7 @@ describeInChromium('the screens', (browser) => {
       await row.cut(tab.page, tab)
       await tab.mend()
       await row.after(tab.page, tab)
+      expect(await textOf(tab.page)).not.toMatch(INTERNAL)
     },
   )
 
@@ -242,6 +243,7 @@ describeInChromium('the screens', (browser) => {
   test.each(RESULTS)('%s states what applies after %s', async (name, _, step) => {
     const tab = await open(name)
     await step(tab.page, tab)
+    expect(await textOf(tab.page)).not.toMatch(INTERNAL)
   })
 
   /** Each repeats an action, does another so that a repeat would have arrived, and returns the number of effects. */

@@ -56,11 +56,11 @@ export async function openCuttable(browser: Browser, port: number, path: string)
     page,
     proxy,
     /** Cuts the network, and waits until the page admits it. */
-    async cut() {
+    cut: async () => {
       await proxy.stop()
       await poll(isLive).toBe(false)
     },
-    async mend() {
+    mend: async () => {
       await proxy.accept()
       // This ends the client's backoff.
       await page.evaluate(`dispatchEvent(new Event('online'))`)
