@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
 import express, { type Request, type Response } from 'express'
 import { attach } from 'respcast'
 import { build } from 'vite'
@@ -76,19 +77,22 @@ app.post('/api/orgs/:org/members/:user', express.json(), async (request, respons
 
 app.post('/api/orgs/:org/exports', async (request, response) => {
   const id = keyOf(request)
-  if (await db.addJob(userOf(request) ?? '', id)) startJob(id)
+  if (await db.addJob(userOf(request) ?? '', id)) runJob(id).catch(console.error)
   response.json({ id })
 })
 
-function startJob(id: string) {
+async function runJob(id: string) {
   const env = {
     REDIS_URL: `redis://:${directives.requirepass}@127.0.0.1:${RESP_PORT}`,
     ...process.env,
   }
-  execFile('python3', [join(import.meta.dirname, 'worker.py'), id], { env }, (error) => {
-    if (error) console.error(`The export failed: ${error.message}`)
-    void (error ? failJob(id) : db.endJob(id)).catch(console.error)
-  })
+  try {
+    await promisify(execFile)('python3', [join(import.meta.dirname, 'worker.py'), id], { env })
+    await db.endJob(id)
+  } catch (error) {
+    console.error(`The export failed: ${(error as Error).message}`)
+    await failJob(id)
+  }
 }
 
 // Without this message, a page would show the last progress forever.
