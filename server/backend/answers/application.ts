@@ -2,7 +2,7 @@ import type { UIMessage } from 'ai'
 import { errorTextOf } from '../../../shared/protocol/answers/error-text.ts'
 import { readerOf } from '../stream/source.ts'
 import type { SourceReader } from '../stream/source.ts'
-import { uiStreamOf } from './model-result.ts'
+import { isModelResult, uiStreamOf } from './model-result.ts'
 import type { AnswerRequest, AnswerRoutesOptions, Chat } from './options.ts'
 import { Rejection } from './rejection.ts'
 
@@ -47,7 +47,7 @@ export class Application {
         'answer must return the result of streamText, or a UI message stream. Do not call toUIMessageStreamResponse()',
       )
     }
-    if (!('stream' in result || 'toUIMessageStream' in result)) return readerOf(result)
+    if (!isModelResult(result)) return readerOf(result)
     if (!used.has('abortSignal')) {
       const consequence = 'or the model and its tools continue after a cancel'
       this.report(new TypeError(`answer must pass its abortSignal to the model, ${consequence}`))

@@ -64,6 +64,15 @@ test.each([
       }),
     'b',
   ],
+  ...['toUIMessageStream', Symbol.asyncIterator].map((method) => [
+    `is wrapped in a class with ${String(method)}`,
+    ({ stream }) => {
+      const read = () => ReadableStream.from([{ type: 'text-start', id: 't' }, delta('c')])
+      const open = method === 'toUIMessageStream' ? read : () => read().values()
+      return Object.assign(Object.create({ [method]: open }), { stream })
+    },
+    'c',
+  ]),
 ])('a result of streamText that %s is answered', async (_name, change, text) => {
   const chunks = [{ type: 'text-start', id: 't' }, delta('a'), { type: 'text-end', id: 't' }]
   const model = new MockLanguageModelV3({
