@@ -185,13 +185,13 @@ export class Config extends Settings {
   }
 
   /** The refusal of each validator that refuses. */
-  *mistakes(): Generator<ConfigError> {
+  *mistakes(settings: Settings = this): Generator<ConfigError> {
     for (const { names, call } of this.#validators) {
-      const reason = call(this)
+      const reason = call(settings)
       if (reason === undefined) continue
-      const written = names.filter((name) => this.source(name).kind !== 'default')
+      const written = names.filter((name) => settings.source(name).kind !== 'default')
       const [name = names[0] ?? ''] = written
-      const where = written.map((each) => this.source(each).where).join(', ')
+      const where = written.map((each) => settings.source(each).where).join(', ')
       yield new ConfigError(
         where,
         name,
@@ -228,8 +228,14 @@ export class Config extends Settings {
    *
    * @throws {ConfigError} The configuration file cannot be used.
    */
-  afterRestart(sources = this.#reread?.().settings ?? this.#base): AfterRestart[] {
-    return [...this.#fitted(sources)].flatMap(([name, setting]) => {
+  afterRestart(): AfterRestart[] {
+    const settings = this.#fitted(this.#reread?.().settings ?? this.#base)
+    for (const mistake of this.mistakes(new Settings(settings, this.cwd))) throw mistake
+    return this.#compare(settings)
+  }
+
+  #compare(sources: SettingMap): AfterRestart[] {
+    return [...sources].flatMap(([name, setting]) => {
       const { directive, source } = setting
       if (directive.hidden || directive.fileOnly) return []
       const lasts = sortedLines(setting) === sortedLines(this.settings.get(name))
@@ -241,7 +247,7 @@ export class Config extends Settings {
 
   /** The values from CONFIG SET that a restart would undo, going by the file as it was last read or written. */
   unsaved(): AfterRestart[] {
-    return this.afterRestart(this.#base).filter(({ lasts }) => !lasts)
+    return this.#compare(this.#fitted(this.#base)).filter(({ lasts }) => !lasts)
   }
 
   /**

@@ -1,3 +1,4 @@
+import { mayEverRun } from '../../../access/acl/authorize.ts'
 import { toByteString } from '../../../foundation/base/byte-string.ts'
 import { ConfigError } from '../../../foundation/config/parse.ts'
 import type { Request } from '../../../core/resp/request.ts'
@@ -31,13 +32,17 @@ function sinceDefault({ reply, server }: CommandContext): void {
   }
 }
 
-function byRestart({ reply, server }: CommandContext): void {
+function byRestart({ client, reply, server }: CommandContext): void {
+  if (!mayEverRun(client.identity.user, server.table.catalog.get('config|get'), undefined))
+    return reply.error("NOPERM RESTART shows values, so it needs the permission 'config|get'")
   let entries
   try {
     entries = server.config.afterRestart()
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
-    return reply.error(`ERR A restart would fail: ${toByteString(error.message)}`)
+    // The message quotes the line, which may be a misplaced secret.
+    const where = toByteString(error.where)
+    return reply.error(`ERR A restart would fail at ${where}. Run respcast --check for the cause`)
   }
   reply.map(2)
   writeField(reply, 'no-rewrite', whyNoRewrite(server))

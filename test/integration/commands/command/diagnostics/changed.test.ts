@@ -48,12 +48,22 @@ test('RESTART names the source that wins, until the value is saved there', async
   expect(await unsaved()).toContain('timeout 7 respcast.conf:4')
 })
 
-test('RESTART reports a file that would not load', async () => {
-  const { file, load } = await start()
-  appendFileSync(file, 'timeuot 3\n')
-  const { rows, restartError } = await load()
-  expect(rows[0].restart).toBeUndefined()
-  expect(restartError.message).toMatch(/A restart would fail: .*unknown directive 'timeuot'/)
+test.each(['misplaced-secret', 'jwt-issuer misplaced-secret'])(
+  'RESTART reports a file that would not load, without quoting it: %s',
+  async (line) => {
+    const { file, load } = await start()
+    appendFileSync(file, `${line}\n`)
+    const { rows, restartError } = await load()
+    expect(rows[0].restart).toBeUndefined()
+    expect(restartError.message).toContain('A restart would fail at respcast.conf:7')
+    expect(restartError.message).not.toContain('secret')
+  },
+)
+
+test('RESTART shows no value to a user without CONFIG GET', async () => {
+  const { ask } = await start()
+  await ask('ACL SETUSER default -config|get')
+  await expect(ask('RESPCAST CHANGED RESTART')).rejects.toThrow('NOPERM')
 })
 
 test('REWRITE lists what CONFIG REWRITE changes, and writes nothing', async () => {
