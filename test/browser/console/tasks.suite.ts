@@ -30,6 +30,7 @@ export function testTasks(kind, browser, serverOf) {
     if (canWrite) {
       await console.button('Write to file').click()
       await console.waitFor('rewritten', /acllog-max-len 77.*slowlog-max-len 50|slowlog.*acllog/)
+      await console.waitFor('rewritten', 'in place of 128 from default')
       await console.waitFor('own-values', 'variables of this server: slowlog-max-len.')
       await look('write')
       await confirm.click()
@@ -106,12 +107,27 @@ export function testTasks(kind, browser, serverOf) {
     expect(await whyNot(console.button('Delete'))).toContain('Log in as another administrator')
     const rules = page.getByTestId('rules')
     const before = await rules.inputValue()
-    for (const rule of ['off', 'resetpass', 'nopass', '<secret', '-@admin', '-acl|setuser']) {
+    for (const rule of [
+      'off',
+      'resetpass',
+      'nopass',
+      '<secret',
+      'resetpass >',
+      '-@admin',
+      '-acl|setuser',
+    ]) {
       await rules.fill(`${before}\n${rule}`)
       await page.getByTestId('save-user').click()
       await console.waitFor('problem', 'You cannot remove your own access')
       await console.button('Discard changes').click()
     }
+    await serverOf().ask('ACL', 'SETUSER', 'admin', '-respcast|check')
+    await page.reload()
+    await rules.fill(`${before}\n-@admin`)
+    await page.getByTestId('save-user').click()
+    await console.waitFor('problem', 'you need the permission respcast|check')
+    await serverOf().ask('ACL', 'SETUSER', 'admin', '+@all')
+    await page.reload()
     await page.getByLabel('New password').fill('other')
     await page.getByTestId('save-user').click()
     await confirm.click()
@@ -173,7 +189,7 @@ export function testTasks(kind, browser, serverOf) {
 
   test('a shorter ban states the one that applies, and one Undo lifts all of them', async () => {
     const { console, page, confirm, field, whyNot, look } = await open()
-    await serverOf().ask('TOKEN', 'REVOKE', 'SUB', 'eve', 'HARD', 'TTL', '60')
+    await serverOf().ask('TOKEN', 'REVOKE', 'SUB', 'eve', 'FROM', 'default', 'HARD', 'TTL', '600')
     await console.goTo('subject?user=jwt:eve')
     await console.button('Ban').click()
     await field('Duration').selectOption('until undone')
@@ -193,6 +209,18 @@ export function testTasks(kind, browser, serverOf) {
     await confirm.click()
     await console.waitFor('notice', /Revocations .*, .* undone/)
     expect(await logsIn('jwt', await serverOf().mint('eve'))).toBe(true)
+  })
+
+  test('Undo lifts a wider ban only on request, and says that it still applies', async () => {
+    const { console, page, confirm } = await open()
+    for (const options of ['PERSIST REASON fraud', 'FROM default TTL 600 REASON spam'])
+      await serverOf().ask(...`TOKEN REVOKE SUB fay HARD ${options}`.split(' '))
+    await console.goTo('subject?user=jwt:fay')
+    await page.getByRole('listitem').filter({ hasText: 'spam' }).getByRole('button').click()
+    expect(await page.getByRole('checkbox', { name: /fraud/ }).isChecked()).toBe(false)
+    await confirm.click()
+    await console.waitFor('notice', /undone\. Still in effect\. Banned: .*until this is undone/)
+    expect(await logsIn('jwt', await serverOf().mint('fay'))).toBe(false)
   })
 
   test('a tail shows a truncated text as text', async () => {

@@ -42,10 +42,15 @@ export function RuleDiff({ change }: { readonly change: RuleChange }) {
 function ImpactList({ impact }: { readonly impact: Impact | undefined }) {
   const session = useSession()
   if (!impact) return <p class="quiet">Could not determine the affected connections.</p>
-  const { kept, closed, unsubscribed, sample } = impact
+  const { kept, closed, unsubscribed, missing, sample } = impact
   const all = plural(kept + closed + unsubscribed, 'live connection') + coverageOf(session)
   return (
     <div data-testid="affected">
+      {missing.length > 0 && (
+        <p class="caution">
+          <b>No count from {missing.join(', ')}.</b> Connections there may be closed too.
+        </p>
+      )}
       <p>
         Of {all}, <b>{closed === 0 ? 'none' : closed.toLocaleString('en')} will be closed</b>
         {unsubscribed > 0 && (

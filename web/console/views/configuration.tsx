@@ -260,8 +260,9 @@ function DirectiveEditor(props: {
         )}
         {restart?.overridesFile && (
           <p class="caution" data-testid="winning-source">
-            Set at startup by: {restart.source}. That wins over the config file, so a restart makes
-            it {showValue(restart.value)} unless you change it there.
+            Set at startup by: {restart.source}.
+            {props.canWrite && ' That wins over the config file.'} A restart makes it{' '}
+            {showValue(restart.value)}, unless you change it there.
           </p>
         )}
         <DeniedNote needs={['config|set']} />

@@ -33,7 +33,7 @@ export async function saveUser(
   rules: readonly string[],
 ): Promise<Edit | undefined> {
   await checkUnchanged(session, name, base)
-  if (name === session.user) await checkOwnAccess(session, rules)
+  if (name === session.user) await checkOwnAccess(session, base ?? [], rules)
   const change = await changeOf(session, name, base ?? [], rules)
   const command: Command = ['ACL', 'SETUSER', name, 'reset', ...rules]
   const obstacle = loginObstacle(name, rules)

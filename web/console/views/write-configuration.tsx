@@ -66,12 +66,18 @@ function Edits(props: {
       {edits && (
         <ul class="diff" aria-label="Changes" tabindex={0} data-testid="rewritten">
           {edits.map(({ name, source }) => {
-            const value = rows.find((row) => row.name === name)?.value
+            const { value, restart } = rows.find((row) => row.name === name) ?? {}
+            const isReplaced = restart?.lasts === false && !restart.overridesFile
             if (name === 'user') return <li key={name}>user: the current users and their rules</li>
             return (
               <li key={name}>
                 {name} {value !== undefined && showValue(value)}{' '}
                 <span class="quiet">from {source}</span>
+                {isReplaced && (
+                  <span class="warn">
+                    , in place of {showValue(restart.value)} from {restart.source}
+                  </span>
+                )}
               </li>
             )
           })}

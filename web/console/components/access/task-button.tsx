@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks'
 import { utf8Bytes } from '../../../../shared/base/bytes.ts'
 import { sendChange } from '../../model/access/admin-commands.ts'
 import { coverageOf, previewOf } from '../../model/access/affected.ts'
-import { endOf, standingLike, standingText } from '../../model/access/standing.ts'
+import { endOf, longestCovering, standingText } from '../../model/access/standing.ts'
 import { DURATIONS, type Task, type TaskInput } from '../../model/access/tasks.ts'
 import type { Command } from '../../model/commands.ts'
 import { plural } from '../../model/format.ts'
@@ -17,7 +17,7 @@ import { CommandList } from '../commands.tsx'
 import { Dialog } from '../dialog.tsx'
 import { Form, SelectField, TextField } from '../fields.tsx'
 import { Problem } from '../problem.tsx'
-import { EffectSentence } from './revocations.tsx'
+import { EffectSentence } from './effect-sentence.tsx'
 import { RoomField } from './room-field.tsx'
 
 const OUTLASTED = 'This would change nothing. To shorten it, undo it first.'
@@ -70,8 +70,8 @@ function TaskDialog(props: TaskProps & { readonly onClose: () => void }) {
     USUAL_REFRESH_MS,
   )
   const denial = task.denial?.(input)
-  const { value: [earlier] = [] } = useResource(
-    async (source) => (denial && !lacksRoom ? standingLike(session, denial, source) : []),
+  const { value: earlier } = useResource(
+    async (source) => (denial && !lacksRoom ? longestCovering(session, denial, source) : undefined),
     counted,
     USUAL_REFRESH_MS,
   )

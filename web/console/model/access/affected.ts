@@ -40,6 +40,8 @@ export interface Impact extends Pick<Affected, 'sample'> {
   readonly closed: number
   /** They stay open, and lose subscriptions. */
   readonly unsubscribed: number
+  /** The names of the gateways that gave no count. */
+  readonly missing: readonly string[]
 }
 
 /**
@@ -60,7 +62,10 @@ export async function impactOf(
   const [kept = 0, closed = 0, unsubscribed = 0] = ['kept', 'closed', 'unsubscribed'].map((field) =>
     totalOf(all.map((fields) => fields.get(field) ?? 0)),
   )
-  return { kept, closed, unsubscribed, sample: sampleOf(all) }
+  const missing = (fleet.isOn.peek() ? fleet.gateways.peek() : [])
+    .filter(({ id, isFenced }) => !isFenced && !answers.some(({ gateway }) => gateway.id === id))
+    .map((gateway) => gateway.name)
+  return { kept, closed, unsubscribed, missing, sample: sampleOf(all) }
 }
 
 function sampleOf(replies: readonly ReadonlyMap<string, RespValue>[]): ConnectionRow[] {

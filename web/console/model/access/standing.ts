@@ -16,7 +16,7 @@ interface Lister {
 }
 
 /**
- * Lists the bans, mutes or closures that are in effect and deny just this, the longest first. Repeating one adds a record, and each of them
+ * Lists the bans, mutes or closures that are in effect and deny just this, for some or all of its issuers, the longest first. Repeating one adds a record, and each of them
  * keeps the user out. Sign-outs and removals are not among them.
  */
 export async function standingLike(
@@ -43,29 +43,47 @@ export function isStanding(restriction: Restriction, nowMs: number): boolean {
   return restriction.beforeMs === undefined && endOf(restriction) > nowMs
 }
 
+/** Finds the longest ban, mute or closure that denies all of this. */
+export async function longestCovering(
+  session: Lister,
+  denial: Denial,
+  source?: CommandSource,
+): Promise<RevocationRow | undefined> {
+  return (await standingLike(session, denial, source)).find((row) => covers(row, denial))
+}
+
 /** Says what applies after a ban, mute or closure, which may be an earlier and longer one. Undefined if that cannot be listed. */
 export async function standingText(session: Lister, denial: Denial): Promise<string | undefined> {
-  const [longest] = await standingLike(session, denial).catch(() => [])
-  if (!longest) return undefined
-  const effect = effectOf(longest, session.nowMs)
+  const longest = await longestCovering(session, denial).catch(() => undefined)
+  return longest && textOfStanding(longest, session.nowMs)
+}
+
+export function textOfStanding(row: Restriction, nowMs: number): string {
+  const effect = effectOf({ ...row, channel: row.channel && nameOf(row.channel) }, nowMs)
   return `${effect.label}: ${effectText(effect)}`
+}
+
+/** Reports whether one denial applies to all issuers of another. */
+export function covers(wide: Denial, narrow: Denial): boolean {
+  return [narrow.holder.issuer, ''].includes(wide.holder.issuer)
 }
 
 export function endOf({ hardUntilMs, expiresAtMs }: Restriction): number {
   return hardUntilMs ?? expiresAtMs ?? Infinity
 }
 
-function deniesSame(row: Restriction, { holder, channel, only }: Denial): boolean {
+function deniesSame(row: Restriction, denial: Denial): boolean {
+  const { holder, channel, only } = denial
   return (
     row.holder.kind === holder.kind &&
     row.holder.name === holder.name &&
-    [holder.issuer, ''].includes(row.holder.issuer) &&
+    (covers(row, denial) || covers(denial, row)) &&
     row.channel === channel &&
     row.only === only
   )
 }
 
-/** The filter finds a pattern by its text, and a literal name with or without escapes. */
+/** A literal name without its escapes, or else the pattern. */
 function nameOf(glob: string): string {
   const { isLiteral, literalHead } = compileGlob(glob)
   return isLiteral ? literalHead : glob

@@ -66,20 +66,38 @@ export function loginObstacle(name: string, rules: readonly string[]): string {
   const kind = userKind(name)
   if (kind === 'role') return ''
   if (!endsWith(rules, /^on$/i, /^(off|reset)$/i)) return `${name} is off, and cannot log in.`
-  if (kind === 'ceiling' || endsWith(rules, /^([>#]|nopass$)/i, /^reset(pass)?$/i)) return ''
+  if (kind === 'ceiling' || endsWith(rules, /^([>#].|nopass$)/is, /^reset(pass)?$/i)) return ''
   return `${name} has no password, and cannot log in. An issuer's ceiling needs none.`
 }
 
-/** @throws {ActionError} With these rules, the operator could not log in to the console and undo the change. */
-export async function checkOwnAccess(session: Session, rules: readonly string[]): Promise<void> {
+/** @throws {ActionError} With these rules, the operator might be unable to log in to the console and undo the change. */
+export async function checkOwnAccess(
+  session: Session,
+  base: readonly string[],
+  rules: readonly string[],
+): Promise<void> {
   const { user, permissions } = session
-  // The page cannot tell which hash a removal matches, so a password has to follow it.
-  const hasPassword = endsWith(rules, /^[>#]/, /^([<!]|(reset|resetpass|nopass)$)/i)
-  if (loginObstacle(user, rules) !== '' || !hasPassword) throw new ActionError(OWN_ACCESS)
-  if (permissions.whyNot('respcast|check')) return
+  if (loginObstacle(user, rules) !== '' || !keepsPassword(rules)) throw new ActionError(OWN_ACCESS)
+  if (permissions.whyNot('respcast|check')) {
+    if (checkableRules(user, base).join() === checkableRules(user, rules).join()) return
+    throw new ActionError('To change your own rules, you need the permission respcast|check.')
+  }
   const commands = (await checkRules(session, user, rules)).grants.flatMap((each) => each.commands)
   const needed = ['acl|list', 'acl|setuser'].filter((name) => !permissions.whyNot(name))
   if (needed.some((name) => !commands.includes(name))) throw new ActionError(OWN_ACCESS)
+}
+
+/** The page does not hash passwords, so a hash counts as removed by any password, and the other way round. */
+function keepsPassword(rules: readonly string[]): boolean {
+  return rules.some((rule, at) => {
+    if (!/^[>#]./s.test(rule)) return false
+    const [same, other] = rule.startsWith('>') ? ['<', '!'] : ['!', '<']
+    const removes = (later: string): boolean =>
+      later === same + rule.slice(1) ||
+      later.startsWith(other) ||
+      /^(reset|resetpass|nopass)$/i.test(later)
+    return !rules.slice(at + 1).some(removes)
+  })
 }
 
 /** Reports whether a rule that grants something comes after every rule that removes it. */
