@@ -106,6 +106,7 @@ export function fetchFrom(site, address, init, cookie) {
         raw: { socket, httpVersionMajor: 1 },
         socket,
       }
+      reply.request = request
       const input = route.parse(request, Buffer.from(init.body ?? ''))
       const caller = isFailure(input)
         ? input
