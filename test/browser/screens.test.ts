@@ -232,7 +232,7 @@ describeInChromium('the screens', (browser) => {
     ],
     [
       'playground',
-      'a message that reaches nobody',
+      'a message that reaches no subscriber',
       async (page) => {
         await enter(page, 'Channel', 'room:empty')
         await see(page, 'Published to 0 receivers')

@@ -59,7 +59,8 @@ interface AfterRestart {
   readonly overridesFile: boolean
 }
 
-const OVERRIDING: readonly SourceKind[] = ['environment', 'command-line', 'option']
+/** The sources that win over the configuration file. */
+export const OVERRIDING: readonly SourceKind[] = ['environment', 'command-line', 'option']
 
 /** The highest value that the machine allows for a number. */
 interface Bound {

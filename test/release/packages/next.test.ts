@@ -439,7 +439,7 @@ describe.each<Mode>(['production', 'development'])('in %s, with two processes', 
     await expect.poll(() => ann.button('Readmit').count(), PATIENCE).toBe(0)
   })
 
-  test('shows nobody as online in an outage, and warns of an unsent message until it ends', async () => {
+  test('shows no member as online in an outage, and warns of an unsent message until it ends', async () => {
     const ann = await visit('ann')
     await ann.expectOnline('ann')
     await stopRespcast('SIGTERM')

@@ -104,8 +104,7 @@ export interface Rewritten {
 export async function previewRewrite(session: Sender): Promise<Rewritten[]> {
   return Array.from(await ask(session, ['REWRITE']), ([name, entry]) => {
     const text = fieldsOf(entry)
-    const isOwn = ['command-line', 'environment', 'option'].includes(text('kind'))
-    return { name, source: text('source'), isOwn }
+    return { name, source: text('source'), isOwn: text('overrides-file') === '1' }
   })
 }
 

@@ -83,7 +83,6 @@ export function useResource<Value>(
 
 /** A {@link Resource} that loads only once it has been asked. */
 interface Inquiry<Question, Value> extends Resource<Value | undefined> {
-  readonly question: Question | undefined
   /** Undefined withdraws the question, and its answer. */
   readonly ask: (question: Question | undefined) => void
 }
@@ -102,7 +101,7 @@ export function useInquiry<Question, Value>(
   )
   const ask = (next: Question | undefined): void =>
     setAsked((old) => ({ ...(next !== undefined && { question: next }), count: old.count + 1 }))
-  return { ...resource, question, ask }
+  return { ...resource, ask }
 }
 
 /** Runs actions of the operator one at a time, and keeps the error of the last one for its message. */

@@ -1,6 +1,7 @@
 import { mayEverRun } from '../../../access/acl/authorize.ts'
 import { toByteString } from '../../../foundation/base/byte-string.ts'
 import { ConfigError } from '../../../foundation/config/parse.ts'
+import { OVERRIDING } from '../../../foundation/config/store.ts'
 import type { Request } from '../../../core/resp/request.ts'
 import * as arg from '../argument.ts'
 import { ADMIN } from '../container.ts'
@@ -71,7 +72,7 @@ function byRewrite(context: CommandContext): void | Promise<Completion> {
       reply.bulk(name)
       writeFields(reply, [
         ['source', toByteString(where)],
-        ['kind', kind],
+        ['overrides-file', Number(OVERRIDING.includes(kind))],
       ])
     }
   })

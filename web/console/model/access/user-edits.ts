@@ -17,7 +17,7 @@ export async function checkRules(
 /**
  * Compares rules by their effect. Where the server may not be asked, or cannot check a user's rules, they are compared as text.
  *
- * @throws {RespcastError} The server refuses the rules of a role.
+ * @throws {RespcastError} The server rejects the rules of a role.
  */
 export async function changeOf(
   session: Session,
