@@ -52,7 +52,7 @@ export class Application {
       const consequence = 'or the model and its tools continue after a cancel'
       this.report(new TypeError(`answer must pass its abortSignal to the model, ${consequence}`))
     }
-    return readerOf(uiStreamOf(result))
+    return readerOf(await uiStreamOf(result))
   }
 
   report(error: unknown): void {

@@ -1,4 +1,3 @@
-import * as ai from 'ai'
 import type { UIMessageChunk } from 'ai'
 import type { ModelResult } from './options.ts'
 
@@ -10,16 +9,17 @@ export function isModelResult(result: object): result is ModelResult {
 }
 
 /** The UI message stream of a model call, through the interface that the installed AI SDK prefers. */
-export function uiStreamOf(result: ModelResult): ReadableStream<UIMessageChunk> {
-  // AI SDK 6 lacks this export, and a bundler fails on a static reference to a missing one.
-  const convert = Reflect.get(ai, 'toUIMessageStream') as Converter | undefined
+export async function uiStreamOf(result: ModelResult): Promise<ReadableStream<UIMessageChunk>> {
   // An application may have replaced the method or wrapped the result, to pass options.
   const isCustom =
     'toUIMessageStream' in result &&
     (Object.hasOwn(result, 'toUIMessageStream') || !('textStream' in result))
-  if (convert && 'stream' in result && !isCustom) {
+  if ('stream' in result && !isCustom) {
+    // AI SDK 6 lacks this export, so a static import fails in bundlers. A namespace import would make them keep the whole SDK.
+    const { toUIMessageStream } = await import('ai')
+    const convert = toUIMessageStream as Converter | undefined
     // The tools decide which calls are dynamic. The result has them, but its type does not.
-    return convert({ stream: result.stream, tools: Reflect.get(result, 'tools') })
+    if (convert) return convert({ stream: result.stream, tools: Reflect.get(result, 'tools') })
   }
   if ('toUIMessageStream' in result) return result.toUIMessageStream()
   throw new TypeError(
