@@ -2,9 +2,8 @@ import { signOut } from '../../../shared/operations/access-tasks.ts'
 import { coverageOf, previewOf, SAMPLE_SIZE, totalOf } from '../model/access/affected.ts'
 import type { ConnectionRow } from '../model/client-list.ts'
 import type { Command } from '../model/commands.ts'
-import { errorText } from '../model/errors.ts'
 import { plural } from '../model/format.ts'
-import { announceFailure, announceOutcome, confirm } from '../model/messages.ts'
+import { announceError, announceOutcome, confirm } from '../model/messages.ts'
 import type { Session } from '../model/session.ts'
 import { Sample } from './affected.tsx'
 
@@ -17,7 +16,7 @@ export async function signOutUsers(session: Session, users: readonly string[]): 
   const commands = users.map((user) => signOut(user))
   const previews = await Promise.all(
     users.map((user) => previewOf(session, signOut(user, { dryRun: true }))),
-  ).catch((error: unknown) => announceFailure(errorText(error)))
+  ).catch(announceError)
   if (!previews) return false
   const count = previews.reduce((sum, each) => sum + each.count, 0)
   const sample = previews.flatMap((each) => each.sample).slice(0, SAMPLE_SIZE)

@@ -21,7 +21,7 @@ export async function announceOutcome(work: () => Promise<string>): Promise<void
   try {
     announce(await work())
   } catch (error) {
-    announceFailure(errorText(error))
+    announceError(error)
   }
 }
 
@@ -33,6 +33,11 @@ export function announce(text: string, caveat = ''): void {
 /** Announces that something was not done, and why. */
 export function announceFailure(text: string): void {
   show({ text, failed: true })
+}
+
+/** Announces something that was thrown. */
+export function announceError(error: unknown): void {
+  announceFailure(errorText(error))
 }
 
 /** Removes the notice. */

@@ -7,8 +7,7 @@ import {
   type ConfigurationRow,
   type Rewritten,
 } from '../model/configuration.ts'
-import { errorText } from '../model/errors.ts'
-import { announce, announceFailure, confirm } from '../model/messages.ts'
+import { announce, announceError, confirm } from '../model/messages.ts'
 import { useSession } from '../model/session.ts'
 
 const REWRITE = ['CONFIG', 'REWRITE'] as const
@@ -43,7 +42,7 @@ export function WriteButton(props: {
     <ActionButton
       needs="config|rewrite"
       unless={props.unless}
-      onClick={() => void write().catch((error: unknown) => announceFailure(errorText(error)))}
+      onClick={() => void write().catch(announceError)}
     >
       Write to file
     </ActionButton>

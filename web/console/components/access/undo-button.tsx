@@ -4,8 +4,7 @@ import { undo } from '../../../../shared/operations/access-tasks.ts'
 import { sendChange } from '../../model/access/admin-commands.ts'
 import type { RevocationRow } from '../../model/access/revocations.ts'
 import { covers, isStanding, standingLike, textOfStanding } from '../../model/access/standing.ts'
-import { errorText } from '../../model/errors.ts'
-import { announce, announceFailure, confirm } from '../../model/messages.ts'
+import { announce, announceError, confirm } from '../../model/messages.ts'
 import { useSession, type Session } from '../../model/session.ts'
 import { ActionButton } from '../action-button.tsx'
 import { EffectSentence, Provenance } from './effect-sentence.tsx'
@@ -13,13 +12,12 @@ import { EffectSentence, Provenance } from './effect-sentence.tsx'
 /** Lifts a revocation, after a confirmation. */
 export function UndoButton(props: { readonly row: RevocationRow; readonly onDone: () => void }) {
   const session = useSession()
-  const onFailure = (error: unknown): void => announceFailure(errorText(error))
   return (
     <ActionButton
       needs="token|unrevoke"
       class="small"
       label={`Undo revocation ${showId(props.row.id)}`}
-      onClick={() => void lift(session, props.row).catch(onFailure).then(props.onDone)}
+      onClick={() => void lift(session, props.row).catch(announceError).then(props.onDone)}
     >
       Undo
     </ActionButton>

@@ -16,8 +16,8 @@ interface Lister {
 }
 
 /**
- * Lists the bans, mutes or closures that are in effect and deny just this, for some or all of its issuers, the longest first. Repeating one adds a record, and each of them
- * keeps the user out. Sign-outs and removals are not among them.
+ * Lists the bans, mutes or closures that are in effect and deny just this, for some or all of its issuers, the longest first.
+ * Repeating one adds a record, and each of them keeps the user out. Sign-outs and removals are not among them.
  */
 export async function standingLike(
   session: Lister,
