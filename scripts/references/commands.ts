@@ -43,7 +43,8 @@ const CHANGES: Readonly<Record<string, string>> = {
   'subscribe psubscribe ssubscribe':
     'A gateway waits for its upstream, and can reply `TRYAGAIN`. `SUBSCRIBE` also joins a room with [presence](../guides/presence.md).',
   pubsub: 'Includes followers and [all gateways](gateways.md#pubsub).',
-  'auth hello': 'Accept a [token](tokens.md#log-in): `AUTH jwt <token>`.',
+  'auth hello':
+    'Accept a [token](tokens.md#log-in): `AUTH jwt <token>`, or as the password of `default`, even if that user has `nopass`.',
   reset: 'Keeps RESP3 on a [WebSocket](protocol.md#differences-from-tcp).',
   ping: 'Special messages request a [checkpoint](protocol.md#detecting-missed-messages) or the [retry window](protocol.md#publishing-once).',
   'client|kill':
