@@ -148,14 +148,35 @@ test('vite preview serves the feature too', async () => {
   expect(await recipe.expectFeature(server, DATABASE)).toBeDefined()
 })
 
-test("the guide's chat names its senders, checks messages, and survives a reload", async () => {
+/** The start of a declaration, which the guide's channels continue. */
+const CHAT_DECLARATION = `
+  export const channels = defineChannels({
+    'org:{org}:chat': {
+      schema: z.object({ text: z.string().min(1, 'Write something first').max(500) }),
+      history: true,
+      presence: true,
+      subscribe: (user, { org }) => db.isMember(user, org),
+      publish: (user, { org }) => db.isMember(user, org),
+    },`
+
+const CHAT_SCRIPT = `
+  const chat = channel(client, name, {
+    from: { last: 50 },
+    reloadOnGap: true,
+    initial: [] as string[],
+    reduce: (lines, { subject, data }) => [...lines, \`\${subject}: \${data.text}\`],
+  })
+
+  // $sender.publish({ text }) sends, and $sender.error says why that failed.
+  const sender = publisher(client, name)`
+
+test('a chat names its senders, checks messages, and survives a reload', async () => {
   const { app, open } = recipe
   await app.run('npm install --no-audit --no-fund --ignore-scripts zod')
-  const declaration = namedBlock(GUIDE, 'chat-channels').replace(/}\)\n$/, '')
   app.edit(
     app.module,
     'export const channels = defineChannels({',
-    `import { z } from 'zod'\n${declaration}`,
+    `import { z } from 'zod'\n${CHAT_DECLARATION}`,
   )
   app.write(
     'src/routes/chat/+page.svelte',
@@ -164,7 +185,7 @@ test("the guide's chat names its senders, checks messages, and survives a reload
       import { toStore } from 'svelte/store'
       const client = respcast({ url: '/respcast', authorize: '/api/token', user: toStore(() => 'ann') })
       const name = toStore(() => 'org:acme:chat' as const)
-      ${namedBlock(GUIDE, 'chat-page')}
+      ${CHAT_SCRIPT}
     </script>
     {#each ['', 'hello'] as text}
       <button disabled={$chat.loading} onclick={() => $sender.publish({ text })}>Send {text.length}</button>
