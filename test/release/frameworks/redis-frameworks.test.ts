@@ -5,7 +5,6 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { connectBrowser } from '../../support/client/browser-client.ts'
 import { folderWith } from '../../support/folder.ts'
 import { freePort } from '../../support/network/free-port.ts'
-import { namedBlock } from '../../support/manual/named-blocks.ts'
 import { opener } from '../../support/wire/opened.ts'
 import { pinned, run } from '../../support/programs/packaged.ts'
 import { respcast } from '../../support/process.ts'
@@ -74,7 +73,10 @@ async function runFramework(program: string, channel: string, commands: readonly
 }
 
 test("Socket.IO's adapter and emitter reach another server's client, and a browser", async () => {
-  const commands = namedBlock('docs/guides/backend.md', 'socket.io').trim().split('\n')
+  const commands = [
+    'ACL SETUSER backend +psubscribe +punsubscribe &socket.io#/#* &socket.io-request#* &socket.io-response#*',
+    'ACL SETUSER browsers &socket.io#/#*',
+  ]
   const { result, payloads } = await runFramework('socket-io.mjs', 'socket.io#/#lobby#', commands)
   expect(result).toEqual({ fromAdapter: 'adapter', fromEmitter: 'emitter', sockets: 1 })
   const { decode } = createRequire(join(folder, 'package.json'))('notepack.io') as {

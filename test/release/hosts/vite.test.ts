@@ -5,7 +5,6 @@ import { launchChromium } from '../../browser/chromium.ts'
 import { withOptions } from '../../integration/express-guide.suite.ts'
 import { folderWith } from '../../support/folder.ts'
 import { freePort } from '../../support/network/free-port.ts'
-import { namedBlock } from '../../support/manual/named-blocks.ts'
 import { pinned } from '../../support/programs/packaged.ts'
 import { askNode } from '../../support/topologies/ask-node.ts'
 import { installPacked } from '../packages/install-packed.ts'
@@ -32,6 +31,20 @@ const PAGE = `<!doctype html><main></main><script type="module">
   createRoot(document.querySelector('main')).render(createElement(RespcastProvider, props, createElement(News)))
 </script>`
 
+const ATTACHING_CONFIG = `
+  import { attach } from 'respcast'
+  import { channels } from './channels.mjs'
+
+  async function configureServer({ httpServer, middlewares }) {
+    // Vitest has no HTTP server.
+    if (!httpServer) return
+
+    const respcast = await attach(httpServer, { channels })
+    middlewares.use('/api/token', respcast.tokenRoute({ user: () => '42' }))
+  }
+
+  export default { plugins: [{ name: 'respcast', configureServer }] }`
+
 async function startVite(folder: string, config: string) {
   writeFileSync(join(folder, 'index.html'), PAGE)
   writeFileSync(join(folder, 'vite.config.mjs'), config)
@@ -54,10 +67,9 @@ async function startVite(folder: string, config: string) {
 
 test('a plugin that attaches survives restarts, with its history and its RESP port', async () => {
   const { folder, port } = await guideApplication({}, installed)
-  const config = namedBlock('docs/guides/embedding.md', 'vite.config.mjs')
   const { vite, page, open, expectText } = await startVite(
     folder,
-    withOptions(config, { directives: { port, ...SAVING } }),
+    withOptions(ATTACHING_CONFIG, { directives: { port, ...SAVING } }),
   )
   for (const round of [1, 2]) {
     await open('/respcast')
