@@ -9,27 +9,6 @@ import { addBlocks, addFixture, edit } from './assemble.ts'
 import { commandsOf, inlineCode } from './guide.ts'
 import { DJANGO_ENV, python } from './new-applications.ts'
 
-const JARS = [
-  ...['aop', 'beans', 'context', 'core', 'expression', 'web', 'web.servlet'].map(
-    (part) => `spring3-${part}`,
-  ),
-  ...['annotations', 'core', 'databind'].map((part) => `jackson-${part}`),
-  ...[
-    'annotations-api',
-    'api',
-    'catalina',
-    'coyote',
-    'jaspic-api',
-    'jni',
-    'juli',
-    'servlet-api',
-    'util',
-    'util-scan',
-  ].map((part) => `tomcat9-${part}`),
-  'commons-logging',
-]
-const CLASS_PATH = ['-cp', ['.', ...JARS.map((name) => `/usr/share/java/${name}.jar`)].join(':')]
-
 function copyApplication(name, folder) {
   const { folder: source, error } = inject('applications')[name]
   if (error) throw new Error(error)
@@ -179,13 +158,5 @@ export const BACKENDS = {
       await run(folder, 'go', ['build', '-o', 'app', '.'], env)
     },
     programs: () => [['./app']],
-  },
-  Spring: {
-    ...PLAIN,
-    async install(folder) {
-      assemble(folder, 'spring', 'Spring')
-      await run(folder, 'javac', [...CLASS_PATH, 'Main.java', 'TokenController.java'])
-    },
-    programs: () => [['java', ...CLASS_PATH, 'Main']],
   },
 }
