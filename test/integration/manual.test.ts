@@ -172,7 +172,7 @@ describe('the manual', () => {
   test('has configurations that the server accepts', async () => {
     // `identity-providers.test.ts` runs the configurations above this heading.
     const configurations = blocks(PROVIDERS, 'conf', '## Configure an issuer\n')
-    expect(configurations.length).toBe(5)
+    expect(configurations.length).toBe(4)
     for (const text of configurations) {
       const file = join(folder, 'respcast.conf')
       writeFileSync(file, text)
@@ -180,11 +180,23 @@ describe('the manual', () => {
     }
   })
 
-  test('has a token of Node.js that logs in', async () => {
+  test('has an issuer and a role that accept a token of another JWT library', async () => {
     await startConfigured()
-    await expectMember(
-      await runModule('mint.mjs', block('docs/guides/permissions.md', 'js', 'SignJWT')),
-    )
+    const program = `
+      import { readFileSync } from 'node:fs'
+      import { SignJWT } from 'jose'
+
+      const secret = readFileSync('jwt-secret', 'utf8').trimEnd()
+      const token = await new SignJWT({ respcast: { roles: ['member'], channels: ['room:7'] } })
+        .setProtectedHeader({ alg: 'HS256' })
+        .setIssuer('respcast')
+        .setAudience('respcast')
+        .setSubject('42')
+        .setIssuedAt(Date.now() / 1000)
+        .setExpirationTime('15m')
+        .sign(new TextEncoder().encode(secret))
+      console.log(token)`
+    await expectMember(await runModule('mint.mjs', program))
   })
 
   test.each([
