@@ -337,11 +337,37 @@ async function twoDeployments(project: Project, second: (url: string) => object)
   await expect.poll(() => project.diagnose('application log')).toContain('"sessions":0')
 }
 
+type Cause = (project: Project) => void | Promise<void>
+
+interface Problem {
+  readonly title: string
+  readonly causes: readonly Cause[]
+  /** What each diagnostic shows: one quote for each cause, or one for all. */
+  readonly claims: readonly { diagnostic: string; quotes: readonly string[] }[]
+}
+
+async function expectOutputs({ causes, claims }: Problem): Promise<void> {
+  expect(causes).not.toHaveLength(0)
+  expect(claims).not.toHaveLength(0)
+  for (const { quotes } of claims) expect([1, causes.length]).toContain(quotes.length)
+
+  for (const [index, provoke] of causes.entries()) {
+    const project = new Project()
+    await project.init()
+    await provoke(project)
+    for (const { diagnostic, quotes } of claims) {
+      // A gateway checks its upstream every 15 s.
+      await expect
+        .poll(() => project.diagnose(diagnostic), { timeout: 30_000 })
+        .toContain(quotes[index] ?? quotes[0])
+    }
+  }
+}
+
 /** For each entry, the ways to provoke it: one for each alternative that it quotes, in the page's order. A single quote holds for all. */
-const CAUSES: Record<string, ((project: Project) => void | Promise<void>)[]> = {
+const CAUSES: Record<string, Cause[]> = {
   'The token route is missing': [visiting('no route'), visiting('catch-all first')],
   'The token route finds no user': [visiting('no session')],
-  'A CSRF check blocks the token route': [visiting('needs CSRF')],
   'The token route is down': [
     visiting('session store fails'),
     async (project) => {
@@ -391,19 +417,6 @@ const CAUSES: Record<string, ((project: Project) => void | Promise<void>)[]> = {
       await project.upgrade('/respcast/ws', { origin: `http://127.0.0.1:${project.site.socket}` })
     },
   ],
-  'The origin is not allowed': [
-    async (project) => {
-      await project.start('ws-allowed-origins http://127.0.0.1:3000')
-      await project.upgrade('/ws', { origin: 'http://localhost:3000' })
-    },
-  ],
-  'The page uses the admin port': [
-    async (project) => {
-      await project.start('ws-allowed-origins http://127.0.0.1:3000')
-      project.ports.http = project.ports.admin
-      await project.upgrade('/ws', { origin: 'http://127.0.0.1:3000' })
-    },
-  ],
   'One address has too many connections': [
     async (project) => {
       await project.start('ws-max-connections-per-ip 1')
@@ -426,23 +439,11 @@ const CAUSES: Record<string, ((project: Project) => void | Promise<void>)[]> = {
       project.visit()
     },
   ],
-  'The shared secret is missing': [
-    async (project) => {
-      await project.app({ directives: { upstream: await upstreamUrl() } })
-    },
-  ],
   'The backend has another secret': [
     async (project) => {
       await project.start()
       await project.separateApp({ env: { RESPCAST_JWT_SECRET: OTHER_SECRET } })
       project.visit()
-    },
-  ],
-  'Gateways have different secrets': [
-    async (project) => {
-      const directives = { upstream: await upstreamUrl() }
-      await project.app({ directives, env: { RESPCAST_JWT_SECRET: SECRET } })
-      await project.app({ directives, env: { RESPCAST_JWT_SECRET: OTHER_SECRET } })
     },
   ],
   'The token is rejected': [
@@ -457,35 +458,11 @@ const CAUSES: Record<string, ((project: Project) => void | Promise<void>)[]> = {
       await project.admin('TOKEN', 'REVOKE', 'SUB', '42')
     },
   ],
-  'The name is not declared': [
-    async (project) => {
-      await project.app()
-      await project.visit('rooms:7').becomes('denied')
-    },
-    async (project) => {
-      await project.app()
-      await project.call('publish', 'rooms:7', HELLO)
-    },
-  ],
-  'A callback returns something other than true': [
-    async (project) => {
-      await project.app({ mistake: 'returns a row' })
-      await project.visit().becomes('denied')
-    },
-  ],
   'A callback compares a number with a string': [
     async (project) => {
       await project.app({ mistake: 'compares a number' })
       await project.visit().becomes('denied')
       expect(await project.diagnose('application log')).toBe('listening\n')
-    },
-  ],
-  'The ceiling excludes the channel': [
-    async (project) => {
-      project.mint({ respcast: { channels: ['orders'] } })
-      await project.start()
-      await project.separateApp({ mistake: 'declares orders' })
-      await project.visit('orders').becomes('denied')
     },
   ],
   'The upstream denies the channel': [
@@ -520,17 +497,6 @@ const CAUSES: Record<string, ((project: Project) => void | Promise<void>)[]> = {
     },
   ],
   'A callback throws or hangs': [visiting('throws'), visiting('hangs')],
-  'The upstream has no room for pages': [
-    async (project) => {
-      const port = await startUpstream()
-      await redisCli(port, 'SETRANGE', 'data', '2000000', 'a')
-      await redisCli(port, 'CONFIG', 'SET', 'maxmemory', '2mb')
-      await project.start(`upstream redis://127.0.0.1:${port}\npresence room:*`)
-      project.mint({ respcast: { channels: ['room:*'] } })
-      const page = await project.page()
-      for (let at = 0; at < 500; at++) page.subscribe(`room:${at}`, ignore)
-    },
-  ],
   'The channel names differ': [
     async (project) => {
       await project.start()
@@ -554,12 +520,6 @@ const CAUSES: Record<string, ((project: Project) => void | Promise<void>)[]> = {
       await project.app()
       await project.call('publish', 'room:7', { text: 1 })
       await project.send({ text: 1 })
-    },
-  ],
-  'A body parser runs before the hook': [
-    async (project) => {
-      await project.startWithHook({ mistake: 'parses first' })
-      await project.send(HELLO)
     },
   ],
   'The publish hook fails': [
@@ -611,22 +571,6 @@ const CAUSES: Record<string, ((project: Project) => void | Promise<void>)[]> = {
     async (project) => {
       await twoDeployments(project, (upstream) => ({ upstream, 'upstream-namespace': 'other' }))
     },
-  ],
-  'The server lacks a declared rule': [
-    async (project) => {
-      await project.start()
-      await project.separateApp({ mistake: 'declares history' })
-      await project.visit('user:42').becomes('live')
-      await expect.poll(() => project.diagnose('application log')).toContain('history user:*')
-    },
-  ],
-  'Messages have no subject': [
-    async (project) => {
-      await project.start('history room:*')
-      await project.separateApp({ mistake: 'expects senders' })
-      await project.visit().becomes('live')
-    },
-    (project) => project.app({ mistake: 'expects senders', directives: { history: 'room:*' } }),
   ],
   'Every reconnect causes a gap': [
     async (project) => {
@@ -694,18 +638,6 @@ const CAUSES: Record<string, ((project: Project) => void | Promise<void>)[]> = {
       await expect.poll(flood).not.toBe('online')
     },
   ],
-  'The upstream is down or rejects the login': [
-    async (project) => project.start(`upstream redis://127.0.0.1:${await freePort()}`),
-    async (project) => {
-      const port = await startUpstream('right')
-      await project.start(`upstream redis://127.0.0.1:${port}`)
-    },
-    async (project) => {
-      const port = await startUpstream('right')
-      writeFileSync(join(project.dir, 'password'), 'wrong')
-      await project.start(`upstream redis://127.0.0.1:${port}\nupstream-password-file password`)
-    },
-  ],
   'The upstream is full': [
     async (project) => {
       const port = await startUpstream()
@@ -723,8 +655,241 @@ const CAUSES: Record<string, ((project: Project) => void | Promise<void>)[]> = {
       await project.start(`jwt-secret-file ""\njwt-algorithms ES256\njwt-jwks-url ${url}`)
     },
   ],
-  'The health check uses an unknown host name': [(project) => project.start()],
 }
+
+/** These problems have no entry, because their own output names the remedy. */
+const SELF_EXPLANATORY: Problem[] = [
+  {
+    title: 'A CSRF check blocks the token route',
+    causes: [visiting('needs CSRF')],
+    claims: [
+      {
+        diagnostic: "browser's console",
+        quotes: ['answered 403. If it needs a CSRF header, set tokenHeaders'],
+      },
+    ],
+  },
+  {
+    title: 'The origin is not allowed',
+    causes: [
+      async (project) => {
+        await project.start('ws-allowed-origins http://127.0.0.1:3000')
+        await project.upgrade('/ws', { origin: 'http://localhost:3000' })
+      },
+    ],
+    claims: [
+      { diagnostic: "browser's console", quotes: ['Unexpected response code: 403'] },
+      { diagnostic: 'server log', quotes: ['origin rejected; add it to ws-allowed-origins'] },
+    ],
+  },
+  {
+    title: 'The page uses the admin port',
+    causes: [
+      async (project) => {
+        await project.start('ws-allowed-origins http://127.0.0.1:3000')
+        project.ports.http = project.ports.admin
+        await project.upgrade('/ws', { origin: 'http://127.0.0.1:3000' })
+      },
+    ],
+    claims: [
+      { diagnostic: 'server log', quotes: ['origin rejected on admin-port'] },
+      { diagnostic: 'server log', quotes: ['connect pages to http-port'] },
+    ],
+  },
+  {
+    title: 'The shared secret is missing',
+    causes: [
+      async (project) => {
+        await project.app({ directives: { upstream: await upstreamUrl() } })
+      },
+    ],
+    claims: [
+      { diagnostic: 'application log', quotes: ['RESPCAST_JWT_SECRET is not set'] },
+      { diagnostic: 'application log', quotes: ['Generate one with: node -p'] },
+    ],
+  },
+  {
+    title: 'Gateways have different secrets',
+    causes: [
+      async (project) => {
+        const directives = { upstream: await upstreamUrl() }
+        await project.app({ directives, env: { RESPCAST_JWT_SECRET: SECRET } })
+        await project.app({ directives, env: { RESPCAST_JWT_SECRET: OTHER_SECRET } })
+      },
+    ],
+    claims: [
+      {
+        diagnostic: 'server log',
+        quotes: ['configuration mismatch with another gateway: it trusts different token keys'],
+      },
+      {
+        diagnostic: 'server log',
+        quotes: ['Install the same secrets and key files on both, and send SIGHUP'],
+      },
+    ],
+  },
+  {
+    title: 'The name is not declared',
+    causes: [
+      async (project) => {
+        await project.app()
+        await project.visit('rooms:7').becomes('denied')
+      },
+      async (project) => {
+        await project.app()
+        await project.call('publish', 'rooms:7', HELLO)
+      },
+    ],
+    claims: [
+      {
+        diagnostic: 'application log',
+        quotes: [
+          'a page wants a name that matches no declared channel',
+          'channel "rooms:7" matches no declared channel',
+        ],
+      },
+      { diagnostic: 'application log', quotes: ['For other ids, declare encoded: true'] },
+    ],
+  },
+  {
+    title: 'A callback returns something other than true',
+    causes: [
+      async (project) => {
+        await project.app({ mistake: 'returns a row' })
+        await project.visit().becomes('denied')
+      },
+    ],
+    claims: [
+      {
+        diagnostic: 'application log',
+        quotes: [
+          "subscribe of 'room:{id}' returned a value of type object. Only true grants a channel",
+        ],
+      },
+    ],
+  },
+  {
+    title: 'The ceiling excludes the channel',
+    causes: [
+      async (project) => {
+        project.mint({ respcast: { channels: ['orders'] } })
+        await project.start()
+        await project.separateApp({ mistake: 'declares orders' })
+        await project.visit('orders').becomes('denied')
+      },
+    ],
+    claims: [
+      { diagnostic: 'server log', quotes: ['a ceiling denies a channel that the token grants'] },
+      { diagnostic: 'server log', quotes: ['ACL SETUSER browsers'] },
+      { diagnostic: 'application log', quotes: ['Add these rules to the ACL users'] },
+      {
+        diagnostic: 'npx respcast token verify <token>',
+        quotes: ['the ceiling user browsers removes orders'],
+      },
+    ],
+  },
+  {
+    title: 'The upstream has no room for pages',
+    causes: [
+      async (project) => {
+        const port = await startUpstream()
+        await redisCli(port, 'SETRANGE', 'data', '2000000', 'a')
+        await redisCli(port, 'CONFIG', 'SET', 'maxmemory', '2mb')
+        await project.start(`upstream redis://127.0.0.1:${port}\npresence room:*`)
+        project.mint({ respcast: { channels: ['room:*'] } })
+        const page = await project.page()
+        for (let at = 0; at < 500; at++) page.subscribe(`room:${at}`, ignore)
+      },
+    ],
+    claims: [
+      { diagnostic: 'server log', quotes: ['the upstream is nearly full'] },
+      { diagnostic: 'server log', quotes: ['If this is no flood, raise its maxmemory'] },
+    ],
+  },
+  {
+    title: 'A body parser runs before the hook',
+    causes: [
+      async (project) => {
+        await project.startWithHook({ mistake: 'parses first' })
+        await project.send(HELLO)
+      },
+    ],
+    claims: [
+      { diagnostic: "browser's console", quotes: ['TRYAGAIN not published'] },
+      { diagnostic: 'server log', quotes: ['publish hook failed'] },
+      { diagnostic: 'application log', quotes: ['the request body was already read'] },
+      { diagnostic: 'application log', quotes: ['Mount the hook before any body parser'] },
+    ],
+  },
+  {
+    title: 'The server lacks a declared rule',
+    causes: [
+      async (project) => {
+        await project.start()
+        await project.separateApp({ mistake: 'declares history' })
+        await project.visit('user:42').becomes('live')
+        await expect.poll(() => project.diagnose('application log')).toContain('history user:*')
+      },
+    ],
+    claims: [
+      { diagnostic: 'application log', quotes: ['the server does not fit the declared channels'] },
+      {
+        diagnostic: 'application log',
+        quotes: ['Make sure that its configuration has these lines'],
+      },
+    ],
+  },
+  {
+    title: 'Messages have no subject',
+    causes: [
+      async (project) => {
+        await project.start('history room:*')
+        await project.separateApp({ mistake: 'expects senders' })
+        await project.visit().becomes('live')
+      },
+      (project) => project.app({ mistake: 'expects senders', directives: { history: 'room:*' } }),
+    ],
+    claims: [
+      { diagnostic: 'application log', quotes: ["pages' messages there have no subject"] },
+      { diagnostic: 'application log', quotes: ['Set sender yes in'] },
+    ],
+  },
+  {
+    title: 'The upstream is down or rejects the login',
+    causes: [
+      async (project) => project.start(`upstream redis://127.0.0.1:${await freePort()}`),
+      async (project) => {
+        const port = await startUpstream('right')
+        await project.start(`upstream redis://127.0.0.1:${port}`)
+      },
+      async (project) => {
+        const port = await startUpstream('right')
+        writeFileSync(join(project.dir, 'password'), 'wrong')
+        await project.start(`upstream redis://127.0.0.1:${port}\nupstream-password-file password`)
+      },
+    ],
+    claims: [
+      {
+        diagnostic: 'npx respcast healthcheck respcast.conf',
+        quotes: [
+          'ECONNREFUSED; check the port',
+          'requires a password: set it',
+          'rejected the username or password: check',
+        ],
+      },
+    ],
+  },
+  {
+    title: 'The health check uses an unknown host name',
+    causes: [(project) => project.start()],
+    claims: [
+      {
+        diagnostic: 'curl -H Host:push.internal http://127.0.0.1:8081/readyz',
+        quotes: ['unknown Host; add it to admin-hosts'],
+      },
+    ],
+  },
+]
 
 describe('docs/guides/troubleshooting.md', () => {
   it('has a case for each entry, and an entry for each case', () => {
@@ -742,22 +907,14 @@ describe('docs/guides/troubleshooting.md', () => {
   })
 
   it.each(ENTRIES)('quotes the real output: $title', async ({ title, body, claims }) => {
-    const causes = CAUSES[title] ?? []
-    expect(causes).not.toHaveLength(0)
-    expect(claims).not.toHaveLength(0)
     expect(claims).toHaveLength(body.split(' shows ').length - 1)
-    for (const { quotes } of claims) expect([1, causes.length]).toContain(quotes.length)
-
-    for (const [index, provoke] of causes.entries()) {
-      const project = new Project()
-      await project.init()
-      await provoke(project)
-      for (const { diagnostic, quotes } of claims) {
-        // A gateway checks its upstream every 15 s.
-        await expect
-          .poll(() => project.diagnose(diagnostic), { timeout: 30_000 })
-          .toContain(quotes[index] ?? quotes[0])
-      }
-    }
+    await expectOutputs({ title, causes: CAUSES[title] ?? [], claims })
   })
+
+  it.each(SELF_EXPLANATORY)(
+    'needs no entry, because the output names the remedy: $title',
+    async (problem) => {
+      await expectOutputs(problem)
+    },
+  )
 })
