@@ -208,7 +208,7 @@ export const LIMITS = {
   'auth-failure-delay': integer(
     1000,
     [0, 60_000],
-    'Maximum delay of the reply to a failed login. Applies after ten failures from one IP address (IPv6: one /64) without a one-minute pause. 0 disables it.',
+    'Maximum delay of the reply to a failed login. Applies after repeated failures from one IP address (IPv6: one /64). 0 disables it.',
     { unit: 'milliseconds' },
   ),
   'tcp-max-unauthenticated': integer(

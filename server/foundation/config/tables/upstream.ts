@@ -92,7 +92,7 @@ export const UPSTREAM = {
   ),
   'upstream-linger': seconds(
     10,
-    'How long an upstream subscription outlives its last local subscriber, with ±50% jitter.',
+    'How long an upstream subscription outlives its last local subscriber, on average.',
   ),
   'upstream-max-lingering': integer(
     10_000,

@@ -201,10 +201,7 @@ export const WEBSOCKET = {
     ['close', 'unsubscribe'],
     'Whether a WebSocket that loses a channel permission is closed or only unsubscribed.',
   ),
-  'ws-ping-interval': seconds(
-    25,
-    'Maximum time between pings. Jitter sends them up to 20% earlier. 0 disables pings.',
-  ),
+  'ws-ping-interval': seconds(25, 'Maximum time between pings. 0 disables pings.'),
   'ws-pong-timeout': seconds(10, 'How long a client has to answer a ping.', { min: 1 }),
   'ws-permessage-deflate': boolean(
     'no',
