@@ -65,6 +65,11 @@ export const PROGRAMS = {
       file: 'bench/run.ts',
     },
     {
+      name: 'interfaces',
+      summary: 'each feature through each interface, on small and large inputs',
+      file: 'bench/interfaces/run.ts',
+    },
+    {
       name: 'backend',
       summary: 'publishing through respcast/backend, beside node-redis',
       file: 'bench/backend/run.ts',

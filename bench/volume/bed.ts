@@ -36,6 +36,8 @@ export interface Bed {
   readonly backend: Backend
   /** A RESP2 connection with all permissions. */
   readonly admin: Line
+  /** Creates a folder that is removed with the bed. */
+  folder(name: string): string
   /** Opens another such connection. */
   connect(): Line
   /** Logs in `user-0`, `user-1` and so on, and subscribes each to its channels. */
@@ -109,6 +111,7 @@ export async function withBed<Result>(
       backend,
       admin: connect(),
       connect,
+      folder: (name) => mkdtempSync(join(dir, name)),
       sessions: (count, channelsOf) =>
         times(count, 100, async (at) => {
           const channels = channelsOf(at)
