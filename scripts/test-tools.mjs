@@ -163,7 +163,6 @@ const phpExtension = (name, debian) => ({
   isPresent: () => runs('php', '--ri', name),
   debian,
 })
-const jar = (name, debian) => file(`/usr/share/java/${name}.jar`, debian)
 
 const backends = [
   chromium,
@@ -179,10 +178,6 @@ const backends = [
   phpExtension('pdo_sqlite', 'php-sqlite3'),
   program('go', 'golang-go'),
   file('/usr/share/gocode/src/github.com/golang-jwt/jwt/v5', 'golang-github-golang-jwt-jwt-v5-dev'),
-  program('javac', 'default-jdk-headless'),
-  jar('spring3-web.servlet', 'libspring-web-servlet-java'),
-  jar('jackson-databind', 'libjackson2-databind-java'),
-  jar('tomcat9-catalina', 'libtomcat9-java'),
 ]
 
 const outbox = [

@@ -220,7 +220,7 @@ function code(text: string): string {
 
 function itemOf([name, spec]: Entry): string {
   const aliases = spec.aliases ? ` (${spec.aliases.map(code).join(', ')})` : ''
-  return code(`${name} ${spec.default || '""'}`) + aliases
+  return code(name) + aliases
 }
 
 function tableOf(entries: readonly Entry[]): string {

@@ -199,15 +199,15 @@ describe('the manual', () => {
     await expectMember(await runModule('mint.mjs', program))
   })
 
-  test.each([
-    ['node-redis', "from 'redis'", "from '@redis/client'"],
-    ['ioredis', "from 'ioredis'", "from 'ioredis'"],
-  ])('has lines for %s that publish and subscribe', async (name, part, replacement) => {
+  test('has lines for node-redis that publish and subscribe', async () => {
     server = await startServer({ issuer: false })
-    const text = block('docs/reference/compatibility.md', 'js', part).replace(part, replacement)
+    const text = block('docs/reference/compatibility.md', 'js', "from 'redis'").replace(
+      "from 'redis'",
+      "from '@redis/client'",
+    )
     const port = String(server.port)
     expect(text).toContain('6380')
-    expect(await runModule(`${name}.mjs`, text.replaceAll('6380', port))).toBe('hello')
+    expect(await runModule('node-redis.mjs', text.replaceAll('6380', port))).toBe('hello')
   })
 
   test('embeds the server in a Fastify application that publishes', async () => {

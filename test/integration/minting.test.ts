@@ -46,7 +46,7 @@ async function compiled(folder: string, file: string): Promise<string> {
 
 describe('docs/guides/token-routes.md and permissions.md', () => {
   test('has no program that no test runs', () => {
-    const tested = ['token.go', 'mint.ts', 'express.mjs', 'app/token/route.ts', 'mint-es256.ts']
+    const tested = ['token.go', 'mint.ts', 'express.mjs', 'mint-es256.ts']
     const blocks = [...namedBlocks('docs/guides/token-routes.md'), ...namedBlocks(PAGE)]
     const files = blocks.map(({ file }) => file)
     expect(files).toEqual(tested)

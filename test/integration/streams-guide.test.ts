@@ -15,6 +15,52 @@ import { manualSource, streamBed, watch } from '../support/client/streams.ts'
 
 const REFERENCE = 'docs/reference/streams.md'
 
+/** The three routes that the reference specifies, for one process and without storage. */
+const CHAT_ROUTES = `
+// The running answer of each chat.
+const running = new Map()
+const keyOf = (user, chatId) => JSON.stringify([user, chatId])
+
+async function forgetWhenDone(key, handle) {
+  await handle.done.catch(console.error)
+  if (running.get(key)?.handle === handle) running.delete(key)
+}
+
+app.use('/api/chat', requireUser, express.json())
+
+app.post('/api/chat', async ({ user, body }, response) => {
+  const controller = new AbortController()
+  const prompt = await convertToModelMessages(body.messages, {
+    ignoreIncompleteToolCalls: true,
+  })
+  const result = streamText({ model, prompt, abortSignal: controller.signal })
+
+  const channel = \`answer:\${user}:\${crypto.randomUUID()}\`
+  const chunks = toUIMessageStream({ stream: result.stream })
+  const handle = await publishStream(respcast, channel, chunks)
+
+  // The new answer replaces one that is still running.
+  const key = keyOf(user, body.id)
+  running.get(key)?.controller.abort()
+  running.set(key, { handle, controller })
+  void forgetWhenDone(key, handle)
+
+  response.json(handle)
+})
+
+app.get('/api/chat/:id/stream', ({ user, params }, response) => {
+  const answer = running.get(keyOf(user, params.id))
+
+  if (answer) response.json(answer.handle)
+  else response.sendStatus(204)
+})
+
+app.delete('/api/chat/:id/stream', ({ user, params }, response) => {
+  running.get(keyOf(user, params.id))?.controller.abort()
+  response.sendStatus(204)
+})
+`
+
 const headers = { user: '42' }
 
 function requireUser(request, _response, next) {
@@ -22,16 +68,16 @@ function requireUser(request, _response, next) {
   next()
 }
 
-/** Serves a file of the manual after the guide's setup. */
-async function start(page, file, variables) {
+/** Serves routes after the guide's setup. */
+async function start(routes, variables) {
   const { app, connectAs, respcast, url } = await setUp()
   const scope = { app, express, publishStream, requireUser, respcast, ...variables }
-  await run(namedBlock(page, file), scope)
+  await run(routes, scope)
   return { client: connectAs(headers.user), connectAs, url }
 }
 
 test('the first route responds with a handle that only its user can read', async () => {
-  const { client, connectAs, url } = await start(PAGE, 'stream-route.js', {
+  const { client, connectAs, url } = await start(namedBlock(PAGE, 'stream-route.js'), {
     generateWords: () => ['a', 'b'],
   })
   const handle = await (await fetch(`${url}/answers`, { method: 'POST', headers })).json()
@@ -54,7 +100,7 @@ test('the routes for the AI SDK start, resume and cancel an answer', async () =>
       return { stream: source.chunks }
     },
   })
-  const { client, url } = await start(REFERENCE, 'chat-routes.js', {
+  const { client, url } = await start(CHAT_ROUTES, {
     convertToModelMessages,
     model,
     streamText,

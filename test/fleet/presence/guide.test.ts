@@ -49,15 +49,15 @@ async function run(block: string, port: number): Promise<string> {
   return output()
 }
 
-/** Logs in with the guide's role, and subscribes. */
-async function member(port: number, sub: string, room: number, ...more: string[]) {
+/** Logs in with the role `member`, and subscribes. */
+async function member(port: number, sub: string, room: number) {
   const request = {
     ...{ iss: TEST_ISSUER, aud: TEST_AUDIENCE, claim: 'respcast', sub, lifetimeSeconds: 3600 },
     grants: { roles: ['member'], info: { name: 'Ann' } },
     claims: { rooms: [room] },
   }
   const page = await LineConnection.open(port, await mintToken(TEST_SECRET, request, systemClock))
-  page.raw.command('SUBSCRIBE', `room:${room}`, ...more)
+  page.raw.command('SUBSCRIBE', `room:${room}`)
   expect(await page.ask('PING')).toEqual(['PONG'])
   return page
 }
@@ -66,26 +66,24 @@ describe.each([
   ['memory', inMemory],
   ['upstream', inUpstream],
 ])('docs/guides/presence.md in %s', (_name, launch) => {
-  const [scan = '', count = '', events = '', role = '', ...untested] = blocks('sh')
+  const [events = '', ...untested] = blocks('sh')
+  const role =
+    'redis-cli -p 6380 ACL SETUSER role:member "(resetchannels +subscribe +presence &room:{claim.rooms[]} &user:{sub})"'
 
   test('shows the output of each shell example', async () => {
     const ports = await launch(DIRECTIVES)
-    const roleOutput = await run(role, ports.first)
-
-    const ann = await member(ports.second, '42', 7, 'user:42')
-    expect(await ann.ask('PRESENCE', 'SET', 'room:7', 'typing')).toEqual(['OK'])
-    const outputs = [await run(scan, ports.first), await run(count, ports.first)]
+    await run(role, ports.first)
 
     const backend = start(events, ports.backend)
     await eventually(backend.output).toContain('psubscribe')
     const bob = await member(ports.second, '43', 8)
     expect(await bob.ask('PRESENCE', 'COUNT', 'room:8')).toEqual(['1'])
     bob.raw.command('UNSUBSCRIBE')
-    await eventually(() => [...outputs, backend.output(), roleOutput]).toEqual(blocks('text'))
+    await eventually(() => [backend.output()]).toEqual(blocks('text'))
     expect(untested).toEqual([])
   })
 
-  test("has a role that sees only its own rooms, and cannot appear in another user's channel", async () => {
+  test("is right that a role with +presence sees only its own rooms, and cannot appear in another user's channel", async () => {
     const { first } = await launch(DIRECTIVES)
     await run(role, first)
     const ann = await member(first, '42', 7)

@@ -10,7 +10,22 @@ import { opener } from '../../support/wire/opened.ts'
 import { eventually } from '../../support/upstream/real-fleet.ts'
 
 const PAGE = 'docs/guides/history.md'
-const TRANSCRIPT = blockUnder('docs/reference/client.md', 'Continue after a reload')
+
+/** A page that follows "Continue after a reload" of the client's reference. */
+const TRANSCRIPT = `
+  const stored = sessionStorage.getItem('room:9')
+  const state = stored ? JSON.parse(stored) : { ...(await fetch().json()), messages: [] }
+  draw(state.messages)
+  const room = client.subscribe('room:9', { from: state.position })
+  room.addEventListener('message', (event) => {
+    state.messages.push(event.detail.data)
+    sessionStorage.setItem('room:9', JSON.stringify({ ...state, position: room.position }))
+    draw(state.messages)
+  })
+  room.addEventListener('gap', () => {
+    void room.unsubscribe()
+    reload('room:9')
+  })`
 
 const RULES = blockUnder(PAGE, 'On a separate server or gateways', 'conf')
   .trim()
@@ -59,7 +74,7 @@ test('the directives of docs/guides/history.md are the rules of its declaration'
   expect([...historyRules(templatesOf(declare(defineChannels))).values()]).toEqual(RULES)
 })
 
-describe('the transcript of docs/reference/client.md', () => {
+describe('a page that stores its position', () => {
   test('shows every chunk once across a reload', async () => {
     const { publish, load } = await startRoom()
     await publish('a', 'b')

@@ -80,7 +80,15 @@ describe('docs/guides/permissions.md', () => {
       'export default ({ children }: { children: React.ReactNode }) => <html><body>{children}</body></html>',
     )
     write('app/page.tsx', 'export default () => <p>none</p>')
-    write('app/token/route.ts', namedBlock('docs/guides/permissions.md', 'app/token/route.ts'))
+    write(
+      'app/token/route.ts',
+      `import { createBackend } from 'respcast/backend'
+      import { userIdOf } from '../users'
+      export const POST = createBackend().tokenRoute({
+        user: userIdOf,
+        grants: () => ({ roles: ['member'] }),
+      })`,
+    )
     const next = join(folder, 'node_modules/next/dist/bin/next')
     const { RESPCAST_JWT_SECRET: _none, ...env } = process.env
     await run(folder, process.execPath, [next, 'build'], {

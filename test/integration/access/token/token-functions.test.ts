@@ -23,26 +23,10 @@ interface Session {
 
 /** The variables that each snippet expects. */
 const SDKS: Readonly<Record<string, (session: Session) => object>> = {
-  Firebase: (session) => ({
-    auth: {
-      authStateReady: () => Promise.resolve(),
-      get currentUser() {
-        return session.isSignedIn ? { getIdToken: (force = false) => session.token(force) } : null
-      },
-    },
-  }),
   Auth0: (session) => ({
     auth0: {
       isAuthenticated: () => Promise.resolve(session.isSignedIn),
       getTokenSilently: ({ cacheMode = 'on' } = {}) => session.token(cacheMode === 'off'),
-    },
-  }),
-  Clerk: (session) => ({
-    clerk: {
-      get session() {
-        const getToken = ({ skipCache = false } = {}) => session.token(skipCache)
-        return session.isSignedIn ? { getToken } : null
-      },
     },
   }),
 }
