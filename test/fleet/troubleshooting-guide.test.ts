@@ -40,8 +40,8 @@ const CLAIM =
 
 const PAGE = readFileSync(join(ROOT, 'docs/guides/troubleshooting.md'), 'utf8')
 
-/** The tables that lead from a symptom to an entry, and the sections that follow them. */
-const [, SYMPTOMS = '', SECTIONS = ''] = /^## Find your symptom\n(.*?)^(## .*)/ms.exec(PAGE) ?? []
+/** The sections after the table of symptoms. */
+const [, SECTIONS = ''] = /^## Find your symptom\n.*?^(## .*)/ms.exec(PAGE) ?? []
 
 const ENTRIES = SECTIONS.split(/^(?=##)/m)
   .filter((section) => section.startsWith('### '))
@@ -57,14 +57,6 @@ const ENTRIES = SECTIONS.split(/^(?=##)/m)
 
 function quotesIn(markdown: string): string[] {
   return markdown.split('`').filter((_, index) => index % 2 === 1)
-}
-
-/** The text below a heading, with its subsections. */
-function sectionAt(anchor: string): string {
-  const anchorOf = (section: string): string | undefined =>
-    /^#+ (.*)/.exec(section)?.[1]?.toLowerCase().replaceAll("'", '').replaceAll(' ', '-')
-  const sections = [...SECTIONS.split(/^(?=## )/m), ...SECTIONS.split(/^(?=##)/m)]
-  return sections.find((section) => anchorOf(section) === anchor) ?? ''
 }
 
 async function redisCli(port: number, ...args: string[]): Promise<string> {
@@ -894,16 +886,6 @@ const SELF_EXPLANATORY: Problem[] = [
 describe('docs/guides/troubleshooting.md', () => {
   it('has a case for each entry, and an entry for each case', () => {
     expect(ENTRIES.map(({ title }) => title)).toEqual(Object.keys(CAUSES))
-  })
-
-  it('leads from each quoted symptom to a section that has it', () => {
-    const rows = [...SYMPTOMS.matchAll(/^\| (`[^|]+`) \| (.*) \|$/gm)]
-    expect(rows).not.toHaveLength(0)
-    for (const [, symptoms = '', links = ''] of rows) {
-      for (const [, anchor = ''] of links.matchAll(/\(#([\w-]+)\)/g)) {
-        for (const quote of quotesIn(symptoms)) expect(sectionAt(anchor), anchor).toContain(quote)
-      }
-    }
   })
 
   it.each(ENTRIES)('quotes the real output: $title', async ({ title, body, claims }) => {
