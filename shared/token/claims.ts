@@ -358,7 +358,7 @@ export function countPatterns({
   publish,
   presence,
   deny,
-}: ClaimedGrant): number {
+}: Partial<Record<(typeof GRANT_LISTS)[number] | 'deny', readonly string[] | undefined>>): number {
   const readable = presence && new Set([...(channels ?? []), ...(subscribe ?? [])])
   const presenceOnly = presence?.filter((pattern) => !readable?.has(pattern))
   return [channels, subscribe, publish, presenceOnly, deny].reduce(

@@ -62,7 +62,16 @@ export const DEFAULT_CLAIM = 'respcast'
 export class MintFault extends Error {}
 
 /** The token exceeds `maxTokenBytes`. */
-export class TokenSizeFault extends MintFault {}
+export class TokenSizeFault extends MintFault {
+  readonly excessBytes: number
+
+  constructor(bytes: number, maxBytes: number) {
+    super(
+      `the token is ${bytes} bytes, the maximum is ${maxBytes}: use a role instead of listing many channels`,
+    )
+    this.excessBytes = bytes - maxBytes
+  }
+}
 
 /** Reports whether a token with fewer channels could be minted. */
 export function isOversized(error: unknown): boolean {
@@ -121,11 +130,7 @@ export function createMint(
       for (const name of Object.keys(request.claims ?? {})) checkArrays(name, json[name], claimed)
     }
     const token = await signer.sign(json)
-    if (token.length > maxTokenBytes) {
-      throw new TokenSizeFault(
-        `the token is ${token.length} bytes, the maximum is ${maxTokenBytes}: use a role instead of listing many channels`,
-      )
-    }
+    if (token.length > maxTokenBytes) throw new TokenSizeFault(token.length, maxTokenBytes)
     return token
   }
 }

@@ -11,7 +11,7 @@ import { checkedGrants, checkedUser, type TokenIssuer } from '../token-issuer.ts
 import type { Grants, TokenMethod } from '../token.ts'
 import { draftOf } from './draft.ts'
 import { mayExtend } from './extension.ts'
-import { grantsFor, isTooLarge, largestToken, type Draft } from './fit.ts'
+import { grantsOf, isTooLarge, largestToken, type Draft } from './fit.ts'
 import { GUEST_PREFIX, guestOf } from './guests.ts'
 import type { Reply } from '../http/handler.ts'
 import { ageMsOf, pathOf, whileConnected } from '../http/incoming.ts'
@@ -164,7 +164,7 @@ async function minted(
   let count = Math.min(draft.names.length, MAX_PATTERNS)
   if (count < draft.names.length) warn(LIMITED)
   try {
-    return [200, await mint(grantsFor(draft, count))]
+    return [200, await mint(grantsOf(draft)(count))]
   } catch (error) {
     if (!isTooLarge(error)) throw error
     const body = templates ? undefined : await readBody().catch(() => undefined)
@@ -174,7 +174,7 @@ async function minted(
     const { extend: _extend, rights: _rights, ...status } = draft.status ?? {}
     const largest = await largestToken({ ...draft, status }, count, mint)
     if (largest === undefined) throw error
-    if (largest.count < count) warn(LIMITED, (error as Error).message)
+    if (largest.count < count) warn(LIMITED, error.message)
     return [200, largest.token]
   }
 }
