@@ -121,8 +121,10 @@ test('names the cause when it cannot publish', async () => {
   expect(await run('news hello world')).toEqual(failure(2, 'Quote a message'))
 })
 
-test('a configuration file named publish still configures a server', async () => {
+test('a file named publish configures a server only by its path', async () => {
   const cwd = folderWith({ publish: 'nonsense 1\n' })
-  const { errors } = await respcast(open, ['publish', '--port', '0'], { cwd }).ended
-  expect(errors).toContain("unknown directive 'nonsense'")
+  const errorsOf = async (first: string) =>
+    (await respcast(open, [first, '--port', '0'], { cwd }).ended).errors
+  expect(await errorsOf('./publish')).toContain("unknown directive 'nonsense'")
+  expect(await errorsOf('publish')).toContain('missing channel')
 })
