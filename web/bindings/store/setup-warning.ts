@@ -37,5 +37,5 @@ async function permissionCause(
   if (publish) return `${NO_GRANT}. Check the channel's publish callback, or the token's grants`
   return presence
     ? NO_PRESENCE_GRANT
-    : `${NO_GRANT}. Check the channel's name and subscribe callback, and that the page has authorize; or the token's grants`
+    : `${NO_GRANT}. Check the channel's name and subscribe callback, and that the page has authorize. If you mint tokens yourself, check their grants`
 }
