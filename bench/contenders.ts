@@ -2,7 +2,6 @@
 import { join } from 'node:path'
 import type { KeyPair } from '../test/support/network/certificates.ts'
 import { freePort } from '../test/support/network/free-port.ts'
-import { SECRET } from '../test/support/token/tokens.ts'
 import { allowFollowing } from './history/server.ts'
 import {
   isInstalled,
@@ -85,19 +84,24 @@ async function nchan(): Promise<Running> {
   return { server, target: { proto: 'nchan', port: server.port, 'publish-port': server.port } }
 }
 
-function peer(proto: 'plain' | 'socketio'): Start {
+/** A server in `peers/`. Its publisher sends WebSocket messages, and gets no replies. */
+function peer(
+  proto: 'plain' | 'socketio',
+  start: (port: number, tls?: readonly string[]) => Promise<BenchServer>,
+): Start {
   return async (_directives, pair) => {
     const [port, tlsPort] = [await freePort(), await freePort()]
     const tls = pair && [`${tlsPort}`, pair.cert, pair.key]
-    const server = await (proto === 'plain'
-      ? startPlainWs(port, tls)
-      : startSocketIo(port, SECRET.toString(), tls))
+    const server = await start(port, tls)
     return {
       server,
       target: { proto, port: pair ? tlsPort : port, 'publish-port': port, token: benchToken() },
     }
   }
 }
+
+const socketIo = (hasRecovery: boolean): Start =>
+  peer('socketio', (port, tls) => startSocketIo(port, { hasRecovery, tls }))
 
 /** @param against The root of another build, or ''. */
 export function contenders(pair: KeyPair, against: string): Contender[] {
@@ -121,8 +125,9 @@ export function contenders(pair: KeyPair, against: string): Contender[] {
     ...both('gateway', gateway, 'valkey-server'),
     ...both('followers', followers),
     ...both('Valkey', valkey, 'valkey-server'),
-    ...both('plain ws', peer('plain')),
-    ...both('Socket.IO', peer('socketio')),
+    ...both('plain ws', peer('plain', startPlainWs)),
+    ...both('Socket.IO', socketIo(false)),
+    ...both('Socket.IO with recovery', socketIo(true)),
     { name: 'NATS', needs: 'nats-server', start: nats },
     { name: 'Nchan', needs: NCHAN_MODULE, start: nchan },
     ...(against === '' ? [] : others),

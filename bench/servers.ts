@@ -4,6 +4,7 @@ import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { isAbsolute, join } from 'node:path'
 import { freePort } from '../test/support/network/free-port.ts'
+import { SECRET } from '../test/support/token/tokens.ts'
 import { ISSUER_DIRECTIVES, PUBLIC_KEY } from './tokens.ts'
 
 /** The server's core, and the load's. */
@@ -169,21 +170,23 @@ export function startPlainWs(port: number, tls: readonly string[] = []): Promise
   return start('plain ws', process.execPath, args, port, 0, '--version')
 }
 
-/**
- * Starts Socket.IO with connection state recovery, with the same Node.js options as Respcast.
- *
- * @param secret The HS256 key of tokens.
- * @param redisPort Turns on the Redis Streams adapter.
- */
+interface SocketIoOptions {
+  /** Connection state recovery stores every message, so it is comparable to Respcast's history. */
+  readonly hasRecovery: boolean
+  /** A port, a certificate and its key. */
+  readonly tls?: readonly string[] | undefined
+  /** Turns on the Redis Streams adapter. */
+  readonly redisPort?: number
+}
+
+/** Starts Socket.IO with the same Node.js options and HS256 key as Respcast. */
 export function startSocketIo(
   port: number,
-  secret: string,
-  tls: readonly string[] = [],
-  redisPort?: number,
+  { hasRecovery, tls = [], redisPort }: SocketIoOptions,
 ): Promise<BenchServer> {
   const main = join(import.meta.dirname, 'peers/socket-io-server.mjs')
-  const args = [YOUNG_GENERATION, main, secret, String(port), ...tls]
-  const env = { REDIS_PORT: `${redisPort ?? ''}` }
+  const args = [YOUNG_GENERATION, main, SECRET.toString(), String(port), ...tls]
+  const env = { RECOVERY: hasRecovery ? 'yes' : '', REDIS_PORT: `${redisPort ?? ''}` }
   return start('socket.io', process.execPath, args, port, 0, '--version', SERVER_CPU, env)
 }
 

@@ -1,7 +1,6 @@
 /** The deployments that the fleet benchmark compares. Subscribers use the first of two servers, and the backend publishes to Valkey. */
 import { freePort } from '../../test/support/network/free-port.ts'
 import { ROOT } from '../../test/support/process.ts'
-import { SECRET } from '../../test/support/token/tokens.ts'
 import { askNode, textOf, waitUntil } from '../../test/support/topologies/ask-node.ts'
 import type { Running } from '../contenders.ts'
 import { allowFollowing } from '../history/server.ts'
@@ -42,7 +41,7 @@ function gateways(root: string, hasHistory: boolean): Setup['start'] {
 const socketIo: Setup['start'] = async (valkey, started) => {
   const port = await freePort()
   for (const one of [port, await freePort()]) {
-    started.push(await startSocketIo(one, SECRET.toString(), [], valkey.port))
+    started.push(await startSocketIo(one, { hasRecovery: true, redisPort: valkey.port }))
   }
   await waitUntil('two readers of the stream', async () =>
     textOf(await askNode(valkey, 'INFO', 'clients')).includes('blocked_clients:2'),

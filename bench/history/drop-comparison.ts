@@ -1,7 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { freePort } from '../../test/support/network/free-port.ts'
-import { SECRET } from '../../test/support/token/tokens.ts'
 import { LOAD_CPU, startSocketIo, type BenchServer } from '../servers.ts'
 import { benchToken } from '../tokens.ts'
 import { runDrops, type DropProfile, type Product } from './drops.ts'
@@ -27,7 +26,7 @@ export async function compareUnderDrops(scale: number): Promise<Report> {
   const respcast = await withRespcast(DIRECTIVES, async (server) =>
     measure(server, await respcastProduct(server, newToken), profile),
   )
-  const server = await startSocketIo(await freePort(), SECRET.toString())
+  const server = await startSocketIo(await freePort(), { hasRecovery: true })
   try {
     const product = await socketIoProduct(server.port, newToken)
     return { respcast, 'socket.io': await measure(server, product, profile) }

@@ -2,7 +2,6 @@ import { join } from 'node:path'
 import { createClient } from '@redis/client'
 import { io } from 'socket.io-client'
 import { freePort } from '../../test/support/network/free-port.ts'
-import { SECRET } from '../../test/support/token/tokens.ts'
 import { waitUntil } from '../../test/support/topologies/ask-node.ts'
 import { cpuSeconds } from '../../test/support/topologies/cpu-time.ts'
 import { startCallers } from '../backend/callers.ts'
@@ -76,7 +75,7 @@ function respcast({ name, root }: Build, kind: 'PUBLISH' | 'library', hasHistory
 
 const SOCKET_IO: Setup = {
   labels: ['`socket.io-client`, with the Redis Streams adapter', 'Socket.IO'],
-  start: async (valkeyPort) => startSocketIo(await freePort(), SECRET.toString(), [], valkeyPort),
+  start: async (redisPort) => startSocketIo(await freePort(), { hasRecovery: true, redisPort }),
   async prepare({ valkey, servers, onEnd }, onMessage) {
     await waitUntil(
       'two readers of the stream',

@@ -1,6 +1,8 @@
 /**
- * Socket.IO with connection state recovery at its defaults: `socket-io-server.mjs SECRET PORT [TLS_PORT CERT KEY]`. Clients log in with a
- * token and join one room, or those of their choice in `/rooms`. A recovered connection skips the token check, as it does by default.
+ * Socket.IO over WebSocket: `socket-io-server.mjs SECRET PORT [TLS_PORT CERT KEY]`. Clients log in with a token and join one room, or
+ * those of their choice in `/rooms`.
+ *
+ * If `RECOVERY` is set, it has connection state recovery at its defaults, so a recovered connection skips the token check.
  * If `REDIS_PORT` is set, it uses the Redis Streams adapter.
  *
  * This file is JavaScript because a TypeScript loader would add to the memory that the benchmark compares.
@@ -14,7 +16,7 @@ const [secret, ...listeners] = process.argv.slice(2)
 const key = createSecretKey(secret, 'utf8')
 // The load generators in C do not answer pings.
 const io = new Server({
-  connectionStateRecovery: {},
+  connectionStateRecovery: process.env.RECOVERY ? {} : undefined,
   transports: ['websocket'],
   pingTimeout: 3_600_000,
 })

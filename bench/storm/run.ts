@@ -19,7 +19,7 @@ import { buildGenerator } from '../latency/generator.ts'
 import { markdownTable, medianAndRange } from '../table.ts'
 import { measureStorm, SCENARIOS, type Storm } from './measure.ts'
 
-const SERVERS = ['Respcast', 'gateway', 'plain ws', 'Socket.IO']
+const SERVERS = ['Respcast', 'gateway', 'plain ws', 'Socket.IO with recovery']
 
 const COLUMNS: Readonly<Record<string, (storm: Storm) => number | undefined>> = {
   'CPU per client, µs': (storm) => storm.cpuMicroseconds,

@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { io } from 'socket.io-client'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { compile } from '../../../bench/c-program.ts'
 import { contenders, select } from '../../../bench/contenders.ts'
@@ -55,6 +56,23 @@ describe('an open-loop load', () => {
     },
   )
 
+  test.each([
+    ['Socket.IO', ['hello']],
+    ['Socket.IO with recovery', ['hello', expect.any(String)]],
+  ])('on %s has an offset in each message only with recovery', async (name, expected) => {
+    const { server, target } = await contenderOf(name).start()
+    onTestFinished(() => server.stop())
+    const socket = io(`ws://127.0.0.1:${server.port}/rooms`, {
+      transports: ['websocket'],
+      auth: { token: target.token },
+    })
+    onTestFinished(() => void socket.close())
+    await socket.emitWithAck('subscribe', 'news')
+    const message = new Promise((resolve) => socket.once('message', (...args) => resolve(args)))
+    socket.emit('publish', 'news', 'hello')
+    expect(await message).toEqual(expected)
+  })
+
   test.each(setups())('published to Valkey is delivered completely: $name', async (setup) => {
     const load = { ...LOAD, rate: 500 }
     const trial = await withDeployment(binary, setup, load, (one) => one.steady(0.1))
@@ -83,7 +101,7 @@ describe('an open-loop load', () => {
     expect(await run(1_000, 0.5)).toMatchObject({ deliveries: 500, gapped: 0 })
   })
 
-  test.each(['Respcast, TLS', 'gateway', 'plain ws', 'Socket.IO'])(
+  test.each(['Respcast, TLS', 'gateway', 'plain ws', 'Socket.IO with recovery'])(
     'continues during a reconnect storm on %s',
     async (name) => {
       const { live, others } = await measureStorm(contenderOf(name), SCENARIOS[0], {
