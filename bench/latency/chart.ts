@@ -8,6 +8,7 @@ const COLORS = new Map([
   ['Valkey', '#0072b2'],
   ['NATS', '#009e73'],
   ['Nchan', '#cc79a7'],
+  ['Socket.IO', '#000000'],
   ['plain ws', '#777777'],
 ])
 

@@ -22,6 +22,7 @@ const SERVERS = [
   'Valkey',
   'NATS',
   'Nchan',
+  'Socket.IO',
   'plain ws',
   'gateway',
   'Respcast, TLS',

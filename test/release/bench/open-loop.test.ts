@@ -47,7 +47,7 @@ describe('an open-loop load', () => {
     return { ...generator, server }
   }
 
-  test.each(['Respcast, TLS', 'gateway', 'Valkey', 'Nchan', 'plain ws'])(
+  test.each(['Respcast, TLS', 'gateway', 'Valkey', 'Nchan', 'Socket.IO', 'plain ws'])(
     'is delivered completely by %s',
     async (name) => {
       const trial = await (await connect(name)).run(500, 0.1)
