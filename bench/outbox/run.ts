@@ -143,7 +143,8 @@ const PARTS = {
         const write = async (client): Promise<void> => {
           const gap = (): number => (-Math.log(Math.random()) * 1000 * writers.length) / rate
           for (let dueMs = performance.now() + gap(); dueMs < endMs; dueMs += gap()) {
-            if (dueMs > performance.now()) await sleep(dueMs - performance.now())
+            const waitMs = dueMs - performance.now()
+            if (waitMs > 0) await sleep(waitMs)
             const payload = `${performance.now()} `.padEnd(200, 'x')
             await client.query("select respcast.publish('news', $1)", [payload])
           }
