@@ -26,7 +26,7 @@ const NOT_SENT: Failure = {
   error: {
     code: 'TIMEOUT',
     message:
-      'the request was not sent, because earlier calls got no answer in time (timeoutMs, concurrency)',
+      'the request was not sent, because earlier calls took too long (timeoutMs, concurrency)',
     retry: true,
   },
   mayHaveRun: false,

@@ -54,6 +54,19 @@ describe.each(WAYS)('with %s', (way) => {
     await expect.poll(() => page.room.status).toBe('denied')
   })
 
+  test("a job's snapshot has the position of its earlier publish", async () => {
+    const { directives } = await deployment()
+    await ready(await project(way, onTestFinished).site(GRACEFUL, directives, SECRET))
+    const program = `
+      await respcast.publish('room:1', 1)
+      await respcast.read({ 'room:1': '0' }, { waitMs: 10_000 })
+      const { from } = await respcast.snapshot('room:1', () => [])
+      print(from === (await respcast.position('room:1')))
+      await respcast.close()`
+    const result = await project(way, onTestFinished).job(program, directives, SECRET)
+    expect(result).toMatchObject({ code: 0, printed: [true] })
+  })
+
   test('a job creates no namespace or file, and changes no user', async () => {
     const { directives, redis, registers } = await deployment()
     const { job, files } = project(way, onTestFinished)

@@ -44,6 +44,8 @@ export function deferredMethods(
     (...args: unknown[]): unknown =>
       Reflect.apply(starter.isDirect ? own[name] : later[name], undefined, args)
   const snapshot: RespcastMethods['snapshot'] = async (...args) => {
+    // Boxed, so that a start does not wait for the load, whose own calls would wait for the start.
+    if (starter.isJob) return (await starter.call((job) => [job.snapshot(...args)] as const))[0]
     if (starter.phase === 'starting')
       await starter.call(() => {}, { timeoutMs: SNAPSHOT_TIMEOUT_MS }).catch(() => {})
     return (starter.isDirect ? own.snapshot : snapshotWithoutPosition)(...args)

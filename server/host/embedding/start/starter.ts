@@ -80,6 +80,11 @@ export class Starter {
     return this.#phase.name === 'running' || this.#phase.name === 'stopped'
   }
 
+  /** The process has no server, and calls go to the fleet. */
+  get isJob(): boolean {
+    return this.#phase.name === 'dormant' && this.#parts.job?.hasJoined === true
+  }
+
   /** The application has closed it. A failed start does not count, since `embed` tries again. */
   get isClosed(): boolean {
     return this.#stopping !== undefined && this.#phase.name !== 'failed'
@@ -124,7 +129,7 @@ export class Starter {
     const { job } = this.#parts
     if ('error' in phase) return Promise.reject(unavailableError(phase.error))
     if (this.isClosed && !this.isDirect) return Promise.reject(stoppedError())
-    if (this.isDirect || (phase.name === 'dormant' && job?.hasJoined)) return this.#run(run)
+    if (this.isDirect || this.isJob) return this.#run(run)
     if (phase.name === 'dormant') job?.join(() => this.#releaseToJob())
     return this.#wait(() => this.#run(run), options)
   }
