@@ -83,7 +83,7 @@ export interface ChannelReaction<Data, Value> {
    * repeated if it throws, and with a snapshot until a new one has closed the gap.
    */
   onGap?(gap: Gap): unknown
-  /** After a gap, rebuilds the value from `initial` and the kept messages that `from` names, such as `{ last: 50 }`. */
+  /** After a gap, rebuilds the value from `initial` and the kept messages that `from` names. Default: true for `{ last }` or `'start'` without `onGap`. */
   readonly reloadOnGap?: boolean | undefined
 }
 
@@ -249,7 +249,9 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
     gap: (gap) => this.#gap(gap),
     outage: (span) => {
       // The history is complete, so only a new snapshot can add anything.
-      if (this.reaction.onGap) this.#reloads?.add(span, true)
+      if (!this.reaction.onGap) return
+      this.#reloads?.add(span, true)
+      this.#fallBehind()
     },
   }
 
@@ -288,10 +290,20 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
   #recover(): void {
     if (this.#successor?.status === 'ended') this.#dropSuccessor()
     if (this.#successor || this.#subscription?.status !== 'live') return
-    const { reaction } = this
-    if (!reaction.onGap && !reaction.reloadOnGap) return
-    const attempt = this.#recovery.next(reaction.reloadOnGap === true)
+    if (!this.reaction.onGap && !this.#reloadsOnGap) return
+    const attempt = this.#recovery.next(this.#reloadsOnGap)
     if (attempt) this.#rebuild(attempt)
+  }
+
+  get #reloadsOnGap(): boolean {
+    const { onGap, reloadOnGap } = this.reaction
+    const { from } = this.#recovery.offered
+    return reloadOnGap ?? (!onGap && hasPast(from) && !isPosition(from))
+  }
+
+  #fallBehind(): void {
+    if (this.reaction.onGap) this.#reloads?.fallBehind()
+    if (this.state.status === 'live') this.#status('live')
   }
 
   #rebuild(attempt: Attempt<Value>): void {
@@ -362,7 +374,8 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
       this.#recover()
     }
     // During a pause, `reloadOnGap` has to wait too.
-    if (this.reaction.onGap || this.reaction.reloadOnGap) this.#reloads?.add(gap, false)
+    if (this.reaction.onGap || this.#reloadsOnGap) this.#reloads?.add(gap, false)
+    if (!gap.replayed) this.#fallBehind()
   }
 
   protected stop(): void {
@@ -405,13 +418,15 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
 
   #status(status: SubscriptionStatus): void {
     const paused = status === 'live' ? this.#reloads?.failure : undefined
-    this.changeStatus(paused ? 'pending' : status, this.#subscription !== undefined)
-    if (paused) this.change({ paused, denial: undefined })
+    const isBehind = status === 'live' && (this.#reloads?.isBehind || this.#recovery.needsSnapshot)
+    this.changeStatus(isBehind ? 'pending' : status, this.#subscription !== undefined)
+    if (isBehind) this.change({ paused, denial: undefined })
     if (status !== 'live') return
     this.#reloads?.resume()
     // A component that is shown again still has its old value, followed by a gap.
-    if (this.#stoppedMs !== undefined)
-      this.#gap({ spanMs: Math.ceil(elapsedMs(systemClock) - this.#stoppedMs) })
+    const stoppedMs = this.#stoppedMs
     this.#stoppedMs = undefined
+    if (stoppedMs !== undefined)
+      this.#gap({ spanMs: Math.ceil(elapsedMs(systemClock) - stoppedMs) })
   }
 }

@@ -15,7 +15,7 @@ interface GapReloadsParts extends LoadsHost {
   onGap(gap: Gap): unknown
   /** Rebuilds the value if it can. @param startsOver A rebuild that has begun is from too old a snapshot. */
   recover(startsOver: boolean): void
-  /** {@link GapReloads.failure} has changed. */
+  /** {@link GapReloads.failure} or {@link GapReloads.isBehind} has changed. */
   changed(): void
 }
 
@@ -46,6 +46,15 @@ export class GapReloads {
 
   get failure(): Pause | undefined {
     return this.#loads.failure
+  }
+
+  get isBehind(): boolean {
+    return this.#loads.isBehind
+  }
+
+  /** The value is out of date until the next call of `onGap` has succeeded. */
+  fallBehind(): void {
+    this.#loads.fallBehind()
   }
 
   add({ spanMs, ...gap }: Gap, isOutage: boolean): void {

@@ -14,8 +14,8 @@ export interface SubscriptionOptions<Data = unknown> {
   /** Reload your list here, and throw if that fails. It runs as `onStale` does, and after messages too: at most once a second, while the page is visible. */
   readonly onChange?: (() => unknown) | undefined
   /**
-   * Load the data that your handlers change here. It is called when the channel is first live, and whenever messages may have been missed or
-   * publishes have failed. Messages wait for its promise. If it throws, it is repeated, and the status is `pending` until it succeeds.
+   * Load the data that your handlers change here. It is called when the channel is first confirmed, and whenever messages may have been missed or
+   * publishes have failed. Messages wait for its promise. The status is `pending` until it succeeds. If it throws, it is repeated.
    */
   readonly onStale?: (() => unknown) | undefined
   /** False: nothing is subscribed, and the status is `pending`. Default true. */
@@ -94,7 +94,12 @@ export class SubscriptionStore<Data = unknown> extends LingeringStore<Subscripti
     const options: Omit<SubscribeOptions, 'schema'> & BindingOptions = {
       ...this.binding,
       ...(this.options.codec && { codec: this.options.codec }),
-      onStale: () => this.#call(() => this.options.onStale?.()),
+      hasLoad: (name) => this.options[name] !== undefined,
+      onStale: () => {
+        // From here on, a change of the query needs `reload`.
+        if (this.#subscription?.isConfirmed) this.change({ loading: false })
+        return this.#call(() => this.options.onStale?.())
+      },
       onChange: () => this.#call(() => this.options.onChange?.()),
       on: {
         status: (status) => {

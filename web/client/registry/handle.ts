@@ -17,6 +17,8 @@ export interface BindingOptions {
   readonly rendered?: () => Promise<void>
   /** Publishes may have failed, although no message is missing. */
   readonly onOutage?: (span: Gap) => void
+  /** Reports whether the application has this callback. A binding always passes its own. */
+  readonly hasLoad?: (name: 'onStale' | 'onChange') => boolean
   /** See `Subscriber.invalidate`. */
   readonly onReload?: () => void
   /** See `Subscriber.loadedMs`. Given by a binding that continues an earlier subscription. */
@@ -110,7 +112,7 @@ export class Handle extends Target {
     return this.isLost ? 'pending' : this.#status
   }
 
-  /** It is live, or would be without an outage of the server or a failed load. */
+  /** It is live, or would be without an outage of the server or a load that is still to succeed. */
   get isConfirmed(): boolean {
     return this.#isConfirmed && !this.isLost
   }

@@ -38,7 +38,7 @@ export interface LoadsParts extends LoadsHost {
   hold?(until: Promise<void>): void
   /** Asks for another {@link Loads.run}, at the time that the server assigns. */
   again(): void
-  /** {@link Loads.failure} has changed. */
+  /** {@link Loads.failure} or {@link Loads.isBehind} has changed. */
   changed(): void
 }
 
@@ -51,12 +51,25 @@ export class Loads {
   #isDue = false
   #isUrgent = false
   #isOutdated = false
+  /** How often changes may have been missed, and how many of those times a load has made up for. */
+  #losses = 0
+  #covered = 0
   #repeats = 0
   #notBeforeMs = 0
   #endWait: (() => void) | undefined
 
   constructor(parts: LoadsParts) {
     this.#parts = parts
+  }
+
+  /** The application's data may lack changes that no message will report. */
+  get isBehind(): boolean {
+    return this.failure !== undefined || this.#covered < this.#losses
+  }
+
+  /** Counts as behind until a load has succeeded that begins later. The caller sees to it that one runs. */
+  fallBehind(): void {
+    this.#losses++
   }
 
   /** @param isUrgent The application has asked, so it waits only for the running load. */
@@ -117,6 +130,7 @@ export class Loads {
     const parts = this.#parts
     const { environment } = parts
     const startMs = elapsedMs(environment.clock)
+    const covers = parts.isConfirmed() ? this.#losses : this.#covered
     const loaded = new Promise((resolve) => resolve(parts.load()))
     let failure: Pause | undefined
     try {
@@ -139,10 +153,10 @@ export class Loads {
       const waitMs = repeatDelayMs(this.#repeats++, () => environment.random())
       this.#wait(waitMs, () => parts.again())
     } else this.#repeats = 0
-    if (failure !== this.failure) {
-      this.failure = failure
-      parts.changed()
-    }
+    const [wasBehind, failed] = [this.isBehind, this.failure]
+    this.failure = failure
+    if (!failure) this.#covered = covers
+    if (failure !== failed || wasBehind !== this.isBehind) parts.changed()
     this.advance()
   }
 }

@@ -45,8 +45,8 @@ export interface SubscribeOptions {
   /** Lets the server skip to the newest message when the client is behind, or the rule has `conflate`. */
   readonly latest?: boolean | undefined
   /**
-   * Load the channel's state here. It is called when the subscription is first live, and once it is live after a gap or an outage of the
-   * server. Messages wait for its promise. If it throws, it is repeated, and the subscription is `pending` until it succeeds.
+   * Load the channel's state here. It is called when the subscription is first confirmed, and after a gap or an outage of the server. Messages
+   * wait for its promise. The subscription is `pending` until it succeeds. If it throws, it is repeated.
    */
   readonly onStale?: (() => unknown) | undefined
   /** Reload a list here. It runs as `onStale` does, and after messages too: at most once a second, while the page is visible. It holds no message back. */
@@ -254,9 +254,10 @@ export class Subscriber extends Handle implements Untyped {
       this.loadedMs ??= outages.nowMs
       // No call may come from within `subscribe`.
       if (this.hasLoads) queueMicrotask(this.#load)
+      this.fallBehind()
     }
+    if (status === 'live' && !this.error) this.#checkOutage()
     super.enter(status)
-    if (this.isConfirmed) this.#checkOutage()
     outages.advance(this)
     for (const loads of this.#loads) loads.advance()
   }
@@ -271,6 +272,14 @@ export class Subscriber extends Handle implements Untyped {
   /** Runs the loads, or a binding's `onReload`, when it is this page's time to reload. Causes that come before then share the call. */
   invalidate(): void {
     this.#parts.outages.defer(this.#load, this)
+  }
+
+  /** Changes may have been missed, so the next {@link enter} shows `pending` until the loads have run again. */
+  fallBehind(): void {
+    const { hasLoad = () => true } = this.#parts.options
+    if (hasLoad('onStale')) this.#onStale?.fallBehind()
+    if (hasLoad('onChange')) this.#onChange?.fallBehind()
+    this.isBehind = this.#loads.some(({ isBehind }) => isBehind)
   }
 
   /** Delivers a message once it is decoded: to the handler, the listeners, then the buffer. */
@@ -307,7 +316,11 @@ export class Subscriber extends Handle implements Untyped {
     }
     this.#inOrder(this.#delivered, () => {
       // Otherwise the first load is newer than the gap.
-      if (this.#hasLoaded && this.hasLoads && !kept) this.invalidate()
+      if (this.#hasLoaded && this.hasLoads && !kept) {
+        this.fallBehind()
+        this.invalidate()
+        if (this.isConfirmed) this.enter('live')
+      }
       this.emit('gap', gap)
     })
   }
@@ -336,7 +349,7 @@ export class Subscriber extends Handle implements Untyped {
         isConfirmed: () => this.isConfirmed,
         again: () => this.invalidate(),
         changed: () => {
-          this.isBehind = this.#loads.some(({ failure }) => failure)
+          this.isBehind = this.#loads.some(({ isBehind }) => isBehind)
           if (this.isConfirmed) this.enter('live')
           if (loads?.failure) this.emit('paused', loads.failure)
         },
@@ -378,6 +391,7 @@ export class Subscriber extends Handle implements Untyped {
     this.#checkedOutage = last
     const { loadedMs = nowMs, position } = this
     if (loadedMs >= last.endMs && !(this.#loadedAt && isAfter(last.head, this.#loadedAt))) return
+    this.fallBehind()
     if (this.hasLoads) this.invalidate()
     options.onOutage?.({ spanMs: Math.ceil(nowMs - Math.min(loadedMs, last.endMs)), position })
   }

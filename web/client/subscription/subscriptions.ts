@@ -318,6 +318,7 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
       // A subscriber added in between has missed nothing, and one with a position resumes.
       const missed =
         gapSinceMs !== undefined && (subscriber.wasReady || subscriber.isPaused) && !cursor.position
+      if (missed) subscriber.fallBehind()
       if (feed) this.#read(entry, subscriber)
       else subscriber.enter('live')
       if (missed) this.#missed(subscriber, this.nowMs - gapSinceMs)

@@ -125,12 +125,14 @@ describe('a channel as a store', () => {
     server.socket.confirm('subscribe', 'news')
     server.socket.receive('+respcast-reload\r\n')
     expect(gaps).toEqual([500])
-    expect(store.snapshot()).toMatchObject({ status: 'live', gap: { spanMs: 500 } })
+    expect(store.snapshot()).toMatchObject({ status: 'pending', gap: { spanMs: 500 } })
     await server.pass(0)
+    expect(store.snapshot().status).toBe('live')
     // The server has missed messages, and the connection has not broken.
     server.socket.push('gap', 'news', 1_764_000_000_000, 1_764_000_000_700)
     server.socket.receive('+respcast-reload\r\n')
     expect(gaps).toEqual([500, 700])
+    await server.pass(0)
     expect(store.snapshot()).toMatchObject({ status: 'live', gap: { spanMs: 700 } })
   })
 

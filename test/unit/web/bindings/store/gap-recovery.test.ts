@@ -65,9 +65,10 @@ async function play(script: string, options: object = {}) {
     await settled()
   }
   const { status, loading, paused } = store.snapshot()
-  expect([status, loading]).toEqual([paused ? 'pending' : 'live', false])
+  expect(loading).toBe(false)
   expect(server.subscribers('room')).toBe(1)
-  return { value: shown.at(-1), gaps: onGap.mock.calls.length, shown, paused: paused?.code }
+  const [value, gaps] = [shown.at(-1), onGap.mock.calls.length]
+  return { value, gaps, shown, status, paused: paused?.code, isWhole: value === [...rows].join('') }
 }
 
 const CASES: [name: string, script: string, value: string, gaps: number, paused?: string][] = [
@@ -110,9 +111,12 @@ const CASES: [name: string, script: string, value: string, gaps: number, paused?
 ]
 
 test.each(CASES)('%s: "%s" shows %s', async (_name, script, value, gaps, paused) => {
-  expect(await play(script)).toMatchObject({ value, gaps, paused })
   const schema = z.string().refine(() => Promise.resolve(true))
-  expect(await play(script, { schema })).toMatchObject({ value, gaps, paused })
+  for (const options of [{}, { schema }]) {
+    const result = await play(script, options)
+    const status = result.isWhole ? 'live' : 'pending'
+    expect(result).toMatchObject({ value, gaps, paused, status })
+  }
 })
 
 test('the value changes in one step', async () => {
@@ -121,7 +125,10 @@ test('the value changes in one step', async () => {
 })
 
 test('without onGap, from and initial count only at the start', async () => {
-  expect((await play('off bcde on f offer', { onGap: undefined })).value).toBe('af')
+  expect(await play('off bcde on f offer', { onGap: undefined })).toMatchObject({
+    value: 'af',
+    status: 'pending',
+  })
 })
 
 test('itemKey merges a row that is in both the snapshot and the replay', async () => {
@@ -133,10 +140,13 @@ test.each<[Options, string]>([
   [{ from: { last: 2 }, reloadOnGap: true }, 'ijk'],
   [{ from: 'start', reloadOnGap: true }, 'hijk'],
   [{ from: { last: 2 } }, 'afk'],
+  [{ from: { last: 2 }, onGap: undefined }, 'ijk'],
+  [{ from: 'start', onGap: undefined }, 'hijk'],
+  [{ from: { last: 2 }, onGap: undefined, reloadOnGap: false }, 'afk'],
 ])('with %j, two gaps leave %s', async (options, value) => {
   expect(await play('off bcde on f off ghij on k', { ...options, initial: [] })).toMatchObject({
     value,
-    gaps: 2,
+    gaps: 'onGap' in options ? 0 : 2,
   })
 })
 

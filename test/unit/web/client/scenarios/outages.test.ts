@@ -62,11 +62,11 @@ readers('%s runs once for an outage, after its end and the assigned wait', async
   server.socket.push('xgap', 'a', '8-9')
   server.socket.push('outage', '8-9', 1, 0)
   server.socket.push('paused')
-  expect([status(), reloads(700)]).toEqual(['live', 0])
+  expect([status(), reloads(700)]).toEqual(['pending', 0])
   await server.pass(699)
   expect(reloads()).toBe(0)
   await server.pass(1)
-  expect(reloads()).toBe(1)
+  expect([status(), reloads()]).toEqual(['live', 1])
 })
 
 readers('%s runs once for an outage that the page was away for, without a gap', async (reader) => {
@@ -87,7 +87,9 @@ readers(
     expect(reloads(700)).toBe(0)
     server.socket.push('paused', 'history')
     await reconnect()
-    expect([status(), reloads()]).toEqual(['live', 1])
+    expect(reloads()).toBe(1)
+    await settle()
+    expect(status()).toBe('live')
   },
 )
 
@@ -101,6 +103,36 @@ test.each([
     const { server, reloads } = await start(reader, from)
     server.socket.push('outage', '7-9', 1, 60_000)
     expect(reloads()).toBe(count)
+  },
+)
+
+test.each(['onStale', 'onChange'])(
+  'with %s, it is not live before its first load or the one after a gap has ended',
+  async (option) => {
+    const { server, client } = await online()
+    onTestFinished(() => client.close())
+    const statuses: string[] = []
+    let load = Promise.withResolvers<void>()
+    const on = { status: (status) => void statuses.push(status) }
+    const subscription = client.subscribe('a', { [option]: () => load.promise, on })
+    server.socket.confirm('xsubscribe', 'a')
+    server.socket.push('xposition', '7-9')
+    await subscription.ready
+    await server.pass(5000)
+    expect(statuses).toEqual([])
+    load.resolve()
+    await settle()
+    expect(statuses).toEqual(['live'])
+
+    load = Promise.withResolvers<void>()
+    server.socket.push('xgap', 'a', '8-9')
+    expect(statuses).toEqual(['live', 'pending'])
+    server.socket.receive('+respcast-reload\r\n')
+    await server.pass(5000)
+    expect(subscription.status).toBe('pending')
+    load.resolve()
+    await settle()
+    expect(statuses).toEqual(['live', 'pending', 'live'])
   },
 )
 
