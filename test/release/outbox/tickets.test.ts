@@ -55,6 +55,7 @@ test.each([
       DATABASE_URL: url,
       RESPCAST_JWT_SECRET: crypto.randomUUID(),
       REDIS_URL: count > 1 ? (await untilEnd(startStandalone())).url : '',
+      ...(count === 1 && { RESPCAST_CONF_DIR: 'state' }),
     }
     const shell = (script: string) => run(folder, 'sh', ['-ec', script], env)
     await shell(`${namedBlock(GUIDE, 'migrate')} psql "$DATABASE_URL" -f tables.sql`)

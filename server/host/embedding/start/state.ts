@@ -24,6 +24,10 @@ const STATE_FILES = ['token-log-file', 'token-audit-file'] as const
 const SHARING =
   'To run several processes of one application, give them the same upstream. In tests, set the option testing: true.'
 
+const EMPTY_UPSTREAM =
+  'upstream is empty with NODE_ENV=production, so several instances would share neither messages nor revocations. ' +
+  'Set the variable that it comes from, such as REDIS_URL. For a single instance, set the directive dir to a folder that survives a deploy.'
+
 /** The folders of one application. Each process has a numbered slot, as a worker has. */
 interface Layout {
   pathOf(path: string, slot: number): string
@@ -34,7 +38,7 @@ const CONFIGURED: Layout = { pathOf: workerPath, create: createFolder }
 
 /** State files that a server does not touch before it has claimed them. */
 export interface ClaimableState extends StateFiles {
-  /** Chooses and locks the folder. The caller releases the locks. @throws RespcastError `ERR_DATA_DIR`, `ERR_DIR_IN_USE` */
+  /** Chooses and locks the folder. The caller releases the locks. @throws RespcastError `ERR_CONFIG`, `ERR_DATA_DIR`, `ERR_DIR_IN_USE` */
   claim(): Promise<void>
 }
 
@@ -46,6 +50,7 @@ export function noStateFiles(log: Logger): ClaimableState {
 /** The state of an embedded server. A gateway takes a free slot, and a standalone server the first. */
 export function stateFilesOf(config: Settings, log: Logger): ClaimableState {
   const group = groupOf(config)
+  const isDisposable = process.env['NODE_ENV'] === 'production' && !hasChosenPlace(config)
   let layout = CONFIGURED
   let slot = 0
   const create = (folder: string): void => layout.create(folder, slot)
@@ -55,6 +60,9 @@ export function stateFilesOf(config: Settings, log: Logger): ClaimableState {
     locks.of(paths.map((path) => pathIn(slot, path)))
 
   async function claim(): Promise<void> {
+    // Not earlier, because a build or a job may lack the variable.
+    if (isDisposable && config.source('upstream').kind !== 'default')
+      throw new RespcastError('ERR_CONFIG', EMPTY_UPSTREAM)
     layout = await layoutOf(config, group !== '', log)
     const snapshot = savesHistory(config) ? [config.inDir(SNAPSHOT_NAME)] : []
     if (issuersOf(config).length === 0) return takeAll(locksOf(snapshot))
@@ -79,7 +87,7 @@ export function stateFilesOf(config: Settings, log: Logger): ClaimableState {
   return {
     locks,
     statePath: (path) => pathIn(slot, path),
-    isDisposable: process.env['NODE_ENV'] === 'production' && !hasChosenPlace(config),
+    isDisposable,
     claim: () =>
       claim().catch((error: unknown) => {
         locks.release()

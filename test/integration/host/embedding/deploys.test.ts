@@ -3,10 +3,12 @@ import { once } from 'node:events'
 import { rmSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
+import { fastify } from 'fastify'
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest'
-import { attach } from '../../../../server/index.ts'
+import respcastPlugin, { attach, embed } from '../../../../server/index.ts'
 import { defineChannels } from '../../../../server/backend/index.ts'
 import { workingFolder } from '../../../support/application/attached.ts'
+import { tokenRequest } from '../../../support/application/declared.ts'
 import { folderWith } from '../../../support/folder.ts'
 import { connectWebSocket } from '../../../support/wire/resp-client.ts'
 
@@ -53,7 +55,46 @@ test('without a place for state, a ban, mute or closure applies and names the re
   expect(await login(await token())).toBe('+OK')
 })
 
+const EMPTY = { channels, directives: { upstream: '' } }
+const NO_UPSTREAM = { code: 'ERR_CONFIG', message: expect.stringMatching(/REDIS_URL.* dir /) }
+
+test('an empty upstream fails the start of attach, but not a process without a server', async () => {
+  workingFolder()
+  const server = createServer()
+  const respcast = await attach(server, EMPTY)
+  onTestFinished(() => respcast.close().then(() => void server.close()))
+  const failed = once(server, 'error')
+  await expect(respcast.publish('room:1', 1, { timeoutMs: 1 })).rejects.toMatchObject({
+    code: 'ERR_NO_SERVER',
+  })
+  server.listen(0, '127.0.0.1')
+  expect(await failed).toMatchObject([NO_UPSTREAM])
+})
+
+test('an empty upstream fails the start of the plugin when it listens', async () => {
+  workingFolder()
+  const app = fastify()
+  onTestFinished(() => app.close())
+  await app.register(respcastPlugin, EMPTY)
+  await app.ready()
+  const failed = once(app.server, 'error')
+  app.server.listen(0, '127.0.0.1')
+  expect(await failed).toMatchObject([NO_UPSTREAM])
+})
+
+test('an empty upstream fails the calls of embed in a process with a server', async () => {
+  const { warnings } = workingFolder()
+  const respcast = embed(EMPTY)
+  onTestFinished(() => respcast.close())
+  const response = await respcast.tokenRoute({ user: () => 'ann' })(tokenRequest([]))
+  expect(response.status).toBe(503)
+  await expect(respcast.recheck('ann')).rejects.toMatchObject(NO_UPSTREAM)
+  await expect.poll(warnings).toEqual([expect.stringContaining('REDIS_URL')])
+})
+
 test.each([
+  ['dir and an empty upstream', () => ({ directives: { dir: folderWith(), upstream: '' } })],
+  ['testing and an empty upstream', () => ({ ...EMPTY, testing: true })],
   ['dir', () => ({ directives: { dir: folderWith() } })],
   ['token-log-file', () => ({ directives: { 'token-log-file': join(folderWith(), 'log') } })],
   ['testing', () => ({ testing: true })],
