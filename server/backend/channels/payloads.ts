@@ -8,6 +8,9 @@ import { reportUnawaited } from '../../../shared/base/unawaited.ts'
 import { emitMethod } from '../emit.ts'
 import type { HookFunction } from '../hook-call.ts'
 import type { HookHandler, HookMethod, HookOptions } from '../hook.ts'
+import { checkedGrants } from '../token-issuer.ts'
+import { withSchemas } from '../token-route/draft.ts'
+import type { TokenMethod } from '../token.ts'
 import { andThen, encode, serialize, type Encoded, type Eventually } from './encode.ts'
 import { matchChannel, noTemplateText, type Template } from './template.ts'
 import { withLiteralNames, type GuardedMethods } from './literal-names.ts'
@@ -21,7 +24,7 @@ import { reportingUnvalidated, validating } from './validating.ts'
  */
 export function withChannels(
   raw: Pick<OperationMethods, 'publish' | 'publishBatch'> &
-    GuardedMethods & { readonly hook: HookMethod },
+    GuardedMethods & { readonly hook: HookMethod; readonly token: TokenMethod },
   templates: readonly Template[],
   report: (error: unknown) => void,
   publishEvent = raw.publish,
@@ -42,6 +45,10 @@ export function withChannels(
   }
   const hook = (decide: HookFunction = () => undefined, options?: HookOptions): HookHandler =>
     raw.hook(typeof decide === 'function' ? validating(templates, decide) : decide, options)
+  const token: TokenMethod = (user, grants = {}) =>
+    raw.token(user, async () =>
+      withSchemas(checkedGrants(typeof grants === 'function' ? await grants() : grants), templates),
+    )
   return {
     ...raw,
     ...withLiteralNames(raw, templates),
@@ -50,6 +57,7 @@ export function withChannels(
       reportUnawaited(publishBatch(...args), report),
     emit: emitMethod(publishEvent, report, (...args) => eventPayloads(templates, ...args)),
     hook,
+    token,
     raw: { ...raw, hook: reportingUnvalidated(templates, raw.hook) },
   }
 }

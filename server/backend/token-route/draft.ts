@@ -83,7 +83,7 @@ export async function draftOf(
 }
 
 /** Lists every template with a schema, since a role that only the server knows may let the page publish there. */
-function withSchemas(grants: Grants, templates: readonly Template[]): Grants {
+export function withSchemas(grants: Grants, templates: readonly Template[]): Grants {
   const texts = templates.filter(checksMessages).map(({ text }) => text)
   if (texts.length === 0) return grants
   return { ...grants, claims: { ...grants.claims, [SCHEMAS_CLAIM]: texts.join(' ') } }

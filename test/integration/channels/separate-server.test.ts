@@ -118,6 +118,20 @@ test("without a hook, a page's message to a channel with a schema is rejected on
   const headers = { authorization: `Bearer ${token}` }
   const response = await fetch(`${url}/publish/room:1`, { method: 'POST', headers, body: '{}' })
   expect(response.status).toBe(422)
+  const post = async (minted, name) => {
+    const init = { method: 'POST', headers: { authorization: `Bearer ${await minted}` }, body: '1' }
+    return (await fetch(`${url}/publish/${name}`, init)).status
+  }
+  const all = { channels: ['room:*'] }
+  expect(await post(backend.token('eve', all), 'room:2')).toBe(422)
+  expect(
+    await post(
+      backend.token('eve', async () => all),
+      'room:2',
+    ),
+  ).toBe(422)
+  expect(await post(backend.token('eve', all), 'room:2:open')).toBe(200)
+  expect(await post(backend.raw.token('eve', all), 'room:2')).toBe(200)
 
   for (const name of names.slice(3)) await reader.publish(name, forged)
   await backend.publish('room:1', { text: 'from the backend' })
