@@ -1,6 +1,6 @@
 import type { Clock, Timer } from '../../foundation/base/clock.ts'
 import type { Settings } from '../../foundation/config/settings.ts'
-import { encodePush } from '../../core/resp/push.ts'
+import { gapPush } from '../../core/resp/push.ts'
 import type { Broker, Gap } from '../../fleet/broker/broker.ts'
 import { Client } from './client.ts'
 import { CLOSES } from './close.ts'
@@ -40,7 +40,7 @@ export class GapNotices {
   #announce({ fromMs, toMs, name, holders }: Gap): void {
     const pushes = this.#config.choice('upstream-gap-ws') === 'push'
     const closesTcp = this.#config.choice('upstream-gap-tcp') === 'close'
-    const push = encodePush(3, ['gap', name ?? '', Math.floor(fromMs), Math.ceil(toMs)])
+    const push = gapPush(name ?? '', fromMs, toMs)
     let isAnyLeaving = false
     for (const client of holders) {
       if (!(client instanceof Client) || client.closed) continue

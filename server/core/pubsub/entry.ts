@@ -13,6 +13,8 @@ export interface DeliveryOptions extends PatternBudget {
   readonly maxMessageBytes: number
   /** Called with the number of subscribers that were not given a message for its size: see {@link Subscriber.maxMessageBytes}. */
   readonly onTooLarge?: (payloadBytes: number, subscribers: number) => void
+  /** Encodes the push that those subscribers get in its place. */
+  readonly gapOf?: (name: string) => Buffer
   /** Counts deliveries to the subscribers here, wherever a message was published. */
   readonly counters?: { messagesDelivered: number }
 }
@@ -23,6 +25,9 @@ export interface DeliveryOptions extends PatternBudget {
  * of 16 KB allocated 210 MB of arenas.
  */
 const FULL_SEGMENT_BYTES = 524_288 - 1_024
+
+/** The kinds whose lost messages the `gap` push reports. */
+const GAP_KINDS: ReadonlySet<MessageKind> = new Set(['message', 'pmessage', 'smessage'])
 
 /**
  * Subscribers of one name. Most names have one, and a set for one costs as much as the rest of its subscription, so a
@@ -157,7 +162,9 @@ export abstract class Entry {
     if (payload.length > options.maxMessageBytes) {
       const apart = new Segment(this.kind, this.name)
       this.append(apart, encoding, group, channel, payload, options)
-      const receivers = deliverLarge(group, key, payload.length, apart, options)
+      // A follower gets `xgap` from its feed.
+      const gap = GAP_KINDS.has(this.kind) ? options.gapOf?.(this.name) : undefined
+      const receivers = deliverLarge(group, key, payload.length, apart, gap, options)
       turn.queued(apart.length, receivers)
       return receivers
     }
@@ -257,6 +264,7 @@ function deliverLarge(
   key: string,
   payloadBytes: number,
   segment: Segment,
+  gap: Buffer | undefined,
   { onTooLarge }: DeliveryOptions,
 ): number {
   let receivers = 0
@@ -266,6 +274,7 @@ function deliverLarge(
       if (members === group.filtered && subscriber.overlay?.mayReceive(key) === false) continue
       if (payloadBytes > subscriber.maxMessageBytes) {
         tooLarge++
+        if (gap) subscriber.output.push(gap)
         continue
       }
       subscriber.output.deliver(segment, 0, segment.length)

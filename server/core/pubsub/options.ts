@@ -1,6 +1,7 @@
 import type { Clock } from '../../foundation/base/clock.ts'
 import type { Config } from '../../foundation/config/store.ts'
 import type { Logger } from '../../foundation/base/log.ts'
+import { gapPush } from '../resp/push.ts'
 import type { DeliveryOptions } from './entry.ts'
 
 /** Interval in which one line of the log stands for all messages that were too large, in ms. */
@@ -41,6 +42,7 @@ export function deliveryOptions(
     shareBytes: now.memory('min-string-size-avoid-copy-reply'),
     maxMessageBytes: now.limit('ws-max-message-out'),
     onTooLarge,
+    gapOf: (name: string) => gapPush(name, clock.wallMs(), clock.wallMs()),
     counters,
     maxPatternSteps: now.limit('ws-pattern-steps'),
     dropPattern,

@@ -40,3 +40,8 @@ export function encodePush(
 export function bulkText(text: string | undefined): string {
   return text === undefined ? '_\r\n' : `$${text.length}\r\n${text}\r\n`
 }
+
+/** Encodes the `gap` push. @param name A channel or pattern (byte string), or empty for all. The times are Unix milliseconds. */
+export function gapPush(name: string, fromMs: number, toMs: number): Buffer {
+  return encodePush(3, ['gap', name, Math.floor(fromMs), Math.ceil(toMs)])
+}

@@ -197,11 +197,13 @@ describe('a huge message', () => {
 
 describe('limits with compression', () => {
   test('ws-max-message-out counts uncompressed bytes', () => {
-    const { join, publish, read } = setUp({ 'ws-max-message-out': '2048' })
+    const { core, join, publish, read } = setUp({ 'ws-max-message-out': '2048' })
     const client = join()
     publish('a', `${TEXT}x`)
     publish('a', TEXT)
-    expect(wireText(read(client))).toBe(message('a', TEXT))
+    const nowMs = core.clock.wallMs()
+    const gap = `>4\r\n$3\r\ngap\r\n$1\r\na\r\n:${nowMs}\r\n:${nowMs}\r\n`
+    expect(wireText(read(client))).toBe(gap + message('a', TEXT))
   })
 
   test('a blocked socket gets no further write, and is closed at the hard limit', () => {

@@ -199,7 +199,13 @@ test('a message over ws-max-message-out is not delivered to WebSockets, counted 
     await onTcp.takeExactly(push(3, 'message', 'news', large))
   }
   await publisher.assertReply(['PUBLISH', 'news', 'small'], ':3\r\n')
-  for (const browser of browsers) await browser.takeExactly(push(3, 'message', 'news', 'small'))
+  for (const browser of browsers) {
+    for (let i = 0; i < 2; i++) {
+      await browser.takeExactly('>4\r\n$3\r\ngap\r\n$4\r\nnews\r\n')
+      for (const _ of ['from', 'to']) expect(await browser.takeLine()).toMatch(/^:\d+$/)
+    }
+    await browser.takeExactly(push(3, 'message', 'news', 'small'))
+  }
   expect(await scrape(server)).toContain('respcast_messages_too_large_total 4')
   const isLogged = (): number =>
     existsSync(logFile)

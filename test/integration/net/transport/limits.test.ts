@@ -333,6 +333,8 @@ describe('messages out', () => {
     expect(await publisher.takeLine()).toBe(':1')
     await publisher.assertReply(['PUBLISH', 'a', 'small'], ':2\r\n')
     await backend.takeExactly(push(3, 'message', 'a', large))
+    await browser.takeExactly('>4\r\n$3\r\ngap\r\n$1\r\na\r\n')
+    for (const _ of ['from', 'to']) expect(await browser.takeLine()).toMatch(/^:\d+$/)
     for (const client of [browser, backend]) {
       await client.takeExactly(push(3, 'message', 'a', 'small'))
       await client.assertPong()

@@ -211,7 +211,7 @@ describe('A message', () => {
     expect(texts[2]).toBe(texts[0]?.replaceAll('>3', '*3'))
   })
 
-  test('that is larger than a subscriber takes passes it by, and it alone', () => {
+  test('that is larger than a subscriber takes is a gap for it, and for it alone', () => {
     const { server, registry, publish, connect } = core()
     server.set('ws-max-message-out', '10')
     const small = server.connect({ transport: 'websocket' })
@@ -221,7 +221,9 @@ describe('A message', () => {
     expect(publish('a', '2'.repeat(11))).toBe(1)
     expect(publish('a', '3')).toBe(2)
     const [ten, eleven] = ['1'.repeat(10), '2'.repeat(11)]
-    expect(small.read()).toBe(message('a', ten) + message('a', '3'))
+    const nowMs = server.clock.wallMs()
+    const gap = `>4\r\n$3\r\ngap\r\n$1\r\na\r\n:${nowMs}\r\n:${nowMs}\r\n`
+    expect(small.read()).toBe(message('a', ten) + gap + message('a', '3'))
     expect(large.read()).toBe(message('a', ten) + message('a', eleven) + message('a', '3'))
   })
 
