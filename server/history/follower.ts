@@ -152,16 +152,21 @@ export class Follower implements Pacer {
     }
   }
 
-  /** Sends a gap on each channel without moving its position, so that whatever is recorded later still arrives. */
+  /** Sends a gap on each channel. */
   reportPause(): void {
+    for (const channel of this.#cursors.keys()) this.reportGap(channel)
+  }
+
+  /** Sends a gap without moving the channel's position, so that whatever is recorded later still arrives. */
+  reportGap(channel: string): void {
     const { store, counters } = this.#parts
-    for (const [channel, cursor] of this.#cursors) {
-      const position = this.#behind?.has(cursor)
-        ? { epoch: cursor.epoch || 0, number: cursor.after }
-        : { epoch: store.head.epoch, number: this.#liveTo(cursor) }
-      this.#queue(gapFrame(this.#subscriber.encoding, channel, position), channel)
-      counters.gaps++
-    }
+    const cursor = this.#cursors.get(channel)
+    if (cursor === undefined) return
+    const position = this.#behind?.has(cursor)
+      ? { epoch: cursor.epoch || 0, number: cursor.after }
+      : { epoch: store.head.epoch, number: this.#liveTo(cursor) }
+    this.#queue(gapFrame(this.#subscriber.encoding, channel, position), channel)
+    counters.gaps++
   }
 
   /** Reports that a channel's rule has stopped recording senders. */

@@ -128,6 +128,12 @@ export class Followers {
     return this.#feeds.size
   }
 
+  /** Sends a gap to some followers of a channel, for a message that was never published. */
+  reportGap(channel: string, isMeant: (subscriber: Subscriber) => boolean): void {
+    for (const subscriber of this.#registry.subscribersOf('follow', channel))
+      if (isMeant(subscriber)) followerOf(subscriber)?.reportGap(channel)
+  }
+
   /**
    * Subscribes. A channel that is followed already stays as it is, unless the request replaces it. Nothing is sent before {@link catchUp}.
    *

@@ -16,6 +16,9 @@ import { failure, HOOK_OUTCOMES, verdictOf, type HookOutcome, type Verdict } fro
 /** The target of a hook that an application has added. */
 export const IN_APPLICATION = 'onPublish'
 
+/** A hook may go on after the abort, and never answer. This long after the timeout, it is taken to have stored its message. */
+const LATE_STORE_MS = 10_000
+
 /** Its result is validated, since applications may be plain JavaScript. */
 export type HookHandler = (message: PublishHookMessage) => unknown
 
@@ -39,6 +42,8 @@ export interface HookRequest extends Pick<HookCall, 'user' | 'key'> {
   readonly isCheck: boolean
   /** Called when the call begins. @returns Undefined if the publisher has gone meanwhile. */
   readonly message: () => Omit<PublishHookMessage, 'signal'> | undefined
+  /** Called whenever a call that has timed out may have stored the message. */
+  readonly onLate?: () => void
 }
 
 /** One publish hook: its pattern, its handler, its queue and its metrics. Each has its own queue, so that a slow one delays no other. */
@@ -122,7 +127,7 @@ export class Hook {
     for (const abort of this.#aborts) abort.abort(new Error('the server is stopping'))
   }
 
-  async #call({ user, key, id, message, payer }: HookRequest): Promise<Verdict> {
+  async #call({ user, key, id, message, payer, onLate }: HookRequest): Promise<Verdict> {
     const { clock, templates, limits } = this.#parts
     const { timeoutMs } = limits
     const abort = new AbortController()
@@ -146,6 +151,7 @@ export class Hook {
       hasTimedOut = true
       giveUp(error)
       abort.abort(error)
+      if (onLate) clock.after(LATE_STORE_MS, onLate)
     })
     this.#aborts.add(abort)
     try {
@@ -153,7 +159,9 @@ export class Hook {
       if (fields === undefined) return failure('overloaded')
       const answer = await new Promise((resolve, reject) => {
         giveUp = reject
-        Promise.resolve(ask({ ...fields, signal: abort.signal })).then(resolve, reject)
+        void Promise.resolve(ask({ ...fields, signal: abort.signal }))
+          .then(resolve, reject)
+          .then(() => hasTimedOut && onLate?.())
       }).finally(() => {
         this.durations.count++
         this.durations.seconds += (clock.monotonicMs() - startMs) / 1000

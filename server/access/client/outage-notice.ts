@@ -238,6 +238,6 @@ export class OutageNotices {
 }
 
 /** Redis clients know no such pushes. */
-function isPage(subscriber: Subscriber): subscriber is Client {
+export function isPage(subscriber: Subscriber): subscriber is Client {
   return subscriber instanceof Client && subscriber.isWeb
 }

@@ -29,6 +29,7 @@ import type { Presence } from '../../presence/presence.ts'
 import type { Registry } from '../../core/pubsub/registry.ts'
 import type { ReplyWriter } from '../../core/resp/reply-writer.ts'
 import type { AuditLog } from '../../access/token/revoke/audit.ts'
+import type { LossNotices } from '../../access/client/loss-notice.ts'
 import type { OutageNotices } from '../../access/client/outage-notice.ts'
 import type { ReloadSlots } from '../../access/client/reload-slots.ts'
 import type { SharedKills } from '../../access/client/shared-kills.ts'
@@ -101,6 +102,7 @@ export interface Services extends Pick<ReadinessHost, 'admission' | 'authenticat
   readonly clients: ClientTable
   readonly guard: OutputGuard
   readonly reloadSlots: ReloadSlots
+  readonly lossNotices: Pick<LossNotices, 'report'>
   readonly outageNotices: Pick<OutageNotices, 'sendOutage'>
   readonly replyRates: ReplyRates
   readonly subscriptionRates: SubscriptionRates

@@ -317,7 +317,7 @@ export class Dispatcher {
       namesError(this.#context, command, request) === undefined
     ) {
       const own = PublishRequest.from(request)
-      this.#hooked.add(client)
+      this.#hooked.add(client, own)
       return this.#hold(client, command, own, askHook(this.#context, hook, command, own))
     }
     countGuestHistory(this.#context, command, request)

@@ -120,6 +120,16 @@ export class Registry {
     return this.#known(space, name)?.subscribers() ?? []
   }
 
+  /** The subscribers that a message to a channel or a shard channel would reach, each with the name of its subscription. */
+  *receiversOf(channel: string): IterableIterator<[name: string, subscriber: Subscriber]> {
+    const exact = [this.#channels.get(channel), this.#shards.get(channel)]
+    for (const entry of [...exact, ...this.#patterns.matching(channel)]) {
+      if (!entry) continue
+      for (const subscriber of entry.subscribers())
+        if (subscriber.overlay?.mayReceive(channel) !== false) yield [entry.name, subscriber]
+    }
+  }
+
   /** A pattern has exceeded the budget of a message, and matches nothing more. */
   isDropped(pattern: string): boolean {
     return this.#patterns.get(pattern)?.isDropped ?? false

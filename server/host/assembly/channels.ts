@@ -1,5 +1,6 @@
 import { Client } from '../../access/client/client.ts'
 import { CLOSES } from '../../access/client/close.ts'
+import { LossNotices } from '../../access/client/loss-notice.ts'
 import { OutageNotices } from '../../access/client/outage-notice.ts'
 import { BlockedReads } from '../../history/blocked-reads.ts'
 import { Bursts } from '../../history/bursts.ts'
@@ -60,6 +61,7 @@ export function createChannels(host: Environment & Connections & Routing & Token
     guestHistory,
     history,
     hooks,
+    lossNotices: new LossNotices({ clock, control, followers, registry }),
     outageNotices,
     pageMemory,
     presence,

@@ -3,6 +3,7 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { PUBLISH_DENIED } from '../../../server/fleet/broker/broker.ts'
 import { digestOf } from '../../../server/fleet/broker/once/once.ts'
 import { keySlot } from '../../../server/foundation/base/key-slot.ts'
+import { connectBrowser } from '../../support/client/browser-client.ts'
 import { callerAt, gatewayOn, type Caller } from '../../support/upstream/gateway-on.ts'
 import { HttpClient } from '../../support/wire/http-client.ts'
 import { LineConnection } from '../../support/wire/line-connection.ts'
@@ -274,6 +275,30 @@ test('the first answer wins over what the hook says about a repeat', async () =>
   expect(await senders(b, 'room:1', 3)).toEqual(
     ['passed', 'replaced', 'late'].map((payload) => [payload, 'jwt:ann']),
   )
+})
+
+test("a hook's late answer sends a gap to the pages of another gateway", async () => {
+  const { a, b, atA } = await bedOn(startStandalone(), {
+    ...HISTORY,
+    'publish-hook-timeout': '100',
+  })
+  await eventually(() => a.core.control.nodes).toHaveLength(1)
+  const page = connectBrowser(b.wsUrl, { token: await tokenOf('bob') })
+  onTestFinished(() => page.close())
+  const gaps: string[] = []
+  for (const [channel, options] of [
+    ['chat', {}],
+    ['room:1', { from: 'now' }],
+  ] as const) {
+    const on = { gap: () => void gaps.push(channel) }
+    await page.subscribe(channel, { ...options, on }).ready
+  }
+  const stored = Promise.withResolvers<void>()
+  a.core.hooks.add('*', 'onPublish', () => stored.promise)
+  for (const channel of ['chat', 'room:1'])
+    expect(await atA('XPUBLISH', channel, channel, 'x')).toBe(NOT_PUBLISHED)
+  stored.resolve()
+  await eventually(() => gaps).toEqual(['chat', 'room:1'])
 })
 
 test('each XPUBLISH is one command to the upstream', async () => {

@@ -76,6 +76,7 @@ export async function askHook(
   client.awaitsHook = true
   const startMs = clock.monotonicMs()
   const user = client.identity.user.name
+  const channel = request.name(request.count - 2)
   const verdict = await hook.check({
     user,
     isGuest: client.isGuest,
@@ -84,6 +85,7 @@ export async function askHook(
     id: idOf(request)?.toString('latin1'),
     isCheck: command.spec.onlyAsksHook === true,
     message: () => messageOf({ client, server }, request),
+    onLate: () => server.lossNotices.report(channel),
   })
   client.awaitsHook = false
   request.verdict = verdict

@@ -2,24 +2,33 @@ import type { Client } from '../../../access/client/client.ts'
 import { CLOSES } from '../../../access/client/close.ts'
 import type { CompiledGrant } from '../../../access/token/grant/grants.ts'
 import type { Services } from '../context.ts'
+import type { PublishRequest } from '../pubsub/publish-request.ts'
 
 /** Lets a message outlive its sender's connection once it has gone to a hook, which may have stored it. */
 export class HookedSenders {
   readonly #server: Services
   readonly #grants = new WeakMap<Client, CompiledGrant | undefined>()
+  readonly #requests = new WeakMap<Client, PublishRequest>()
 
   constructor(server: Services) {
     this.#server = server
   }
 
   /** Call {@link delete} when the command is over. */
-  add(client: Client): void {
+  add(client: Client, request: PublishRequest): void {
+    this.#requests.set(client, request)
     this.#server.clients.hooked.add(client)
     this.#grants.set(client, this.#server.tokens.grantOf(client))
   }
 
+  /** Reports a message that passed its hook, and was then denied. */
   delete(client: Client): void {
-    if (this.#server.clients.hooked.delete(client)) this.#grants.delete(client)
+    if (!this.#server.clients.hooked.delete(client)) return
+    const request = this.#requests.get(client)
+    this.#grants.delete(client)
+    this.#requests.delete(client)
+    if (request?.verdict && request.verdict.answer === undefined && !request.isVerdictTaken)
+      this.#server.lossNotices.report(request.name(request.count - 2))
   }
 
   /**

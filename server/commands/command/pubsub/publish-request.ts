@@ -20,6 +20,8 @@ export class PublishRequest extends ArgumentList {
   hasMore: boolean | undefined
   /** Set once the publish hook has decided. */
   verdict: Verdict | undefined
+  /** Its handler has acted on the verdict. */
+  isVerdictTaken = false
   /** The time that it waited for the verdict. */
   hookMs = 0
   /** Set by XPUBLISH if its reply is that of an earlier publish. */

@@ -97,8 +97,10 @@ export function countPublished(
   counters.messagesPublished++
 }
 
-function verdictOf(request: Request): Verdict | undefined {
-  return request instanceof PublishRequest ? request.verdict : undefined
+function takeVerdict(request: Request): Verdict | undefined {
+  if (!(request instanceof PublishRequest)) return undefined
+  request.isVerdictTaken = true
+  return request.verdict
 }
 
 /** The message of a publishing command. Its sender comes from the verified token, never from the request or a hook. */
@@ -114,7 +116,7 @@ export function messageOf(client: Client, space: PublishSpace, request: Request)
 export function publish(space: PublishSpace): Handler {
   return (context, request) => {
     const { client, server, reply } = context
-    const instead = client.identity.token && verdictOf(request)?.answer
+    const instead = client.identity.token && takeVerdict(request)?.answer
     if (instead !== undefined) return instead === 0 ? reply.integer(0) : reply.error(instead)
     const message = messageOf(client, space, request)
     const answer = context.prepared?.answerTo(request) ?? send(context, message)
@@ -169,7 +171,7 @@ export const xpublish: Handler = (context, request) => {
   if (error !== undefined) return reply.error(error)
   const own = request instanceof PublishRequest ? request : undefined
   const message = messageOf(client, 'channel', request)
-  const once = onceOf(context, request, own?.verdict?.answer)
+  const once = onceOf(context, request, takeVerdict(request)?.answer)
   const isNew = (): boolean => !once.isRepeat && once.instead === undefined
   const step = pipelineStep(client, request, once)
   const note = (answered: PublishAnswer): void => {
@@ -193,7 +195,7 @@ export const xpublish: Handler = (context, request) => {
 
 /** XCHECK: 1 if the hook has passed the message, and 0 if it was not asked or has dropped it. */
 export const xcheck: Handler = ({ client, server, reply }, request) => {
-  const verdict = verdictOf(request)
+  const verdict = takeVerdict(request)
   if (!verdict)
     for (const { health } of server.hooks.all) health.noteBlocked(client.identity.user.name)
   const answer = idError(server.config, request) ?? (verdict ? (verdict.answer ?? 1) : 0)

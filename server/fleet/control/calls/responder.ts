@@ -2,7 +2,7 @@ import type { Clock } from '../../../foundation/base/clock.ts'
 import type { Logger } from '../../../foundation/base/log.ts'
 import type { Call, CallResponse } from './message.ts'
 
-/** Answers a call from another gateway. It must only read. Arguments and result are byte strings. */
+/** Answers a call from another gateway. It must change no state. Arguments and result are byte strings. */
 export type Procedure = (args: readonly string[]) => string | Promise<string>
 
 /** Share of the time that calls may take, and the most that can be saved up, in ms. */

@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import { expect, test } from 'vitest'
 import { CLOSES } from '../../../../../server/access/client/close.ts'
 import type { HookHandler } from '../../../../../server/hook/hook.ts'
@@ -58,6 +59,31 @@ class Bed {
   /** The payloads since the last call. */
   delivered(): string[] {
     return this.#observer.read().map((line) => line.split(' ').at(-1)!)
+  }
+
+  /** Subscribes pages. @returns The gaps that each has got, once those that are due have been sent. */
+  async pages(...lines: string[]): Promise<() => Promise<string[]>> {
+    const opened = lines.map(async (line) => {
+      const page = new LineClient(
+        this.core.connect({ transport: 'websocket' }),
+        this.core.history.head.epoch,
+      )
+      await page.client.sendAndWait('AUTH', 'jwt', tokenFor({ channels: ['*'] }, { sub: 'reader' }))
+      expect(page.send(...line.split(' ')).join()).toContain('subscribe')
+      return page
+    })
+    const pages = await Promise.all(opened)
+    return async () => {
+      await this.settle()
+      this.core.clock.advance(250)
+      await this.settle()
+      return pages.map((page) =>
+        page
+          .read()
+          .flatMap((line) => /^x?gap \S+/.exec(line) ?? [])
+          .join(),
+      )
+    }
   }
 
   #connect(): LineClient {
@@ -246,6 +272,56 @@ test('a timeout aborts the signal and frees the call, and a late answer publishe
   expect([session.read(), bed.calls[0]!.message.signal.aborted]).toEqual([[FAILED], true])
   expect([bed.delivered(), bed.core.hooks.all[0]!.calls.running]).toEqual([[], 0])
 })
+
+const READERS = [
+  'SUBSCRIBE room:1',
+  'PSUBSCRIBE r*',
+  'XSUBSCRIBE STREAMS room:1 $',
+  'SUBSCRIBE room:2',
+]
+const GAPS = ['gap room:1', 'gap r*', 'xgap room:1', '']
+const NO_GAPS = ['', '', '', '']
+
+test('a late answer sends a gap to the pages of its channel, and is no outage', async () => {
+  const bed = new Bed()
+  const gaps = await bed.pages(...READERS)
+  await bed.ask(await bed.session(), 'PUBLISH', 'room:1', 'x')
+  bed.core.clock.advance(2_000)
+  expect(await gaps()).toEqual(NO_GAPS)
+  bed.calls[0]!.answer()
+  expect(await gaps()).toEqual(GAPS)
+  expect([bed.delivered(), bed.core.outageNotices.holdsLoss]).toEqual([[], false])
+})
+
+test('an endpoint that has timed out causes a second gap, since it may store after the abort', async () => {
+  const bed = new Bed()
+  bed.core.hooks.add('news', 'http://127.0.0.1/', ({ signal }) => once(signal, 'abort'))
+  const gaps = await bed.pages('SUBSCRIBE news')
+  await bed.ask(await bed.session(), 'PUBLISH', 'news', 'x')
+  for (const ms of [2_000, 10_000]) {
+    bed.core.clock.advance(ms)
+    expect(await gaps()).toEqual(['gap news'])
+  }
+})
+
+test.each(
+  FORMS.flatMap((form) => [
+    [form, 'TOKEN REVOKE SUB 42', undefined, GAPS] as const,
+    [form, 'TOKEN REVOKE CHANNEL room:1 ONLY PUBLISH TTL 60', undefined, GAPS] as const,
+    [form, 'TOKEN REVOKE SUB 42', { reject: 'no' }, NO_GAPS] as const,
+    [form, 'PING', undefined, NO_GAPS] as const,
+  ]),
+)(
+  '%j with %s during the call, and the answer %j, causes the gaps %j',
+  async (form, line, answer, expected) => {
+    const bed = new Bed()
+    const gaps = await bed.pages(...READERS)
+    await bed.ask(await bed.session(), ...form, 'room:1', 'x')
+    await bed.admin.client.sendAndWait(...line.split(' '))
+    bed.calls[0]!.answer(answer)
+    expect(await gaps()).toEqual(expected)
+  },
+)
 
 test('a pipeline stops calling after three timeouts, and the next message calls again', async () => {
   const bed = new Bed()
