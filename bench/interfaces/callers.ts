@@ -11,14 +11,14 @@ import { request, type Bed } from '../volume/bed.ts'
 export interface Caller {
   /** It starts a process for each call, so it gets few. */
   readonly isProcess?: boolean
-  publish?(channel: string, payload: string): Promise<unknown>
+  readonly publish?: (channel: string, payload: string) => Promise<unknown>
   /** Resolves with the number of messages in the newest page. */
-  history?(channel: string, count: number): Promise<number>
+  readonly history?: (channel: string, count: number) => Promise<number>
   /** Resolves when it has followed a channel from its start for so many messages. */
-  follow?(channel: string, count: number): Promise<void>
+  readonly follow?: (channel: string, count: number) => Promise<unknown>
   /** Resolves with the number of members that it has listed. */
-  members?(room: string): Promise<number>
-  recheck?(user: string): Promise<unknown>
+  readonly members?: (room: string) => Promise<number>
+  readonly recheck?: (user: string) => Promise<unknown>
   close?(): unknown
 }
 
@@ -50,7 +50,7 @@ export async function resp({ measured }: Bed): Promise<Caller> {
     publish: (channel, payload) => redis.publish(channel, payload),
     history: async (channel, count) =>
       (await list('XREVRANGE', channel, '+', '-', 'COUNT', `${count}`)).length,
-    follow: async (channel) => void (await list('XREAD', 'STREAMS', channel, '0')),
+    follow: (channel) => list('XREAD', 'STREAMS', channel, '0'),
     members: async (room) =>
       listOf((await list('PRESENCE', 'SCAN', room, '0', 'COUNT', '1000'))[1]).length / 2,
     recheck: (user) => redis.sendCommand(['TOKEN', 'REVOKE', 'SUB', user]),
@@ -67,7 +67,9 @@ export async function page({ url, backend }: Bed, transport: 'websocket' | 'sse'
     history: async (channel, count) => (await client.history(channel, { count })).length,
     async follow(channel, count) {
       const { promise, resolve } = Promise.withResolvers<void>()
-      const onMessage = (): void => void (--count === 0 && resolve())
+      const onMessage = (): void => {
+        if (--count === 0) resolve()
+      }
       const subscription = client.subscribe(channel, onMessage, { from: 'start' })
       await promise
       await subscription.unsubscribe()

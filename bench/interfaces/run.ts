@@ -73,7 +73,7 @@ async function cellOf(feature: Feature, caller: Caller): Promise<string> {
 
 const directives = Object.entries(RULES).map((words) => words.join(' '))
 await withBed({ root, library: root, isGateway: options.gateway }, directives, async (bed) => {
-  await fill(bed, bed.connect)
+  await fill(bed, () => bed.connect())
   const callers = {
     RESP: await resp(bed),
     WebSocket: await page(bed, 'websocket'),

@@ -17,7 +17,7 @@ interface Part {
   /** The name of the rows that several operations have. */
   readonly shared: string
   readonly verb: string
-  rowsOf(name: OperationName): Row[]
+  readonly rowsOf: (name: OperationName) => Row[]
   /** Whether a row stays in its entry, however many operations have it. */
   staysInEntry?(row: Row): boolean
 }

@@ -296,9 +296,9 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
   }
 
   get #reloadsOnGap(): boolean {
-    const { onGap, reloadOnGap } = this.reaction
+    const { reaction } = this
     const { from } = this.#recovery.offered
-    return reloadOnGap ?? (!onGap && hasPast(from) && !isPosition(from))
+    return reaction.reloadOnGap ?? (!reaction.onGap && hasPast(from) && !isPosition(from))
   }
 
   #fallBehind(): void {
