@@ -135,6 +135,10 @@ test.each([
 
     await query("insert into members values ('support', 'ann')")
     await expectEqual()
+
+    await query('truncate members')
+    await drained()
+    await expect.poll(shown).toEqual(['denied'])
   },
   400_000,
 )
