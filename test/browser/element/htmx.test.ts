@@ -1,4 +1,5 @@
 import { text } from 'node:stream/consumers'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, test } from 'vitest'
 import { describeInChromium } from '../chromium.ts'
 import { gate, pageWith, startSite } from './site.ts'
@@ -63,13 +64,13 @@ describeInChromium('<respcast-channel> with htmx', (browser) => {
     const fragment = swap === 'outerHTML' ? element : list
 
     /** The page was rendered before its first row was added. */
-    async function start(body = element([])) {
+    async function start(body = element([]), answer = (html) => html) {
       const site = await startSite(browser(), {
         '/': () => pageWith(body, { libraries: [library] }),
         '/rows': () => site.answer(fragment(site.rows)),
         '/element': () => element([]),
       })
-      site.answer = (html) => html
+      site.answer = answer
       site.rows.push('early')
       await site.open()
       return Object.assign(site, { add: (row) => (site.rows.push(row), site.publish('')) })
@@ -114,6 +115,82 @@ describeInChromium('<respcast-channel> with htmx', (browser) => {
       await site.add('during a deploy')
       await site.assertRows()
     })
+
+    test('is pending after a reload that hangs, and repeats it', async () => {
+      const site = await start()
+      await site.assertRows()
+      await site.page.clock.install()
+      const never = gate()
+      site.answer = never.pass
+      await site.add('later')
+      await never.reached
+      await site.page.clock.fastForward(30_000)
+      await site.assertStatus('pending')
+      site.answer = (html) => html
+      await site.assertRows()
+      await site.assertStatus('live')
+    })
+
+    test.each(['message', 'message throttle:0.2s', 'event:moved'])(
+      'reloads when it is stale, with only the trigger %s',
+      async (trigger) => {
+        const change = (html) => html.replace('stale, respcast:message', trigger)
+        const site = await start(change(element([])), change)
+        await site.assertRows()
+        await site.page.evaluate(`globalThis.seen = []
+          for (const type of ['message', 'event:moved'])
+            addEventListener('respcast:' + type, () => seen.push(type))`)
+        site.rows.push('missed')
+        await site.respcast.recheckChannel('team:7')
+        await site.assertRows()
+        await site.page.waitForTimeout(500)
+        expect([site.count('/rows'), await site.page.evaluate('seen')]).toEqual([2, []])
+      },
+    )
+
+    test('is pending until a reload that began after a gap has succeeded', async () => {
+      const [first, older, newer] = [gate(), gate(), gate()]
+      const site = await start(element([]), first.pass)
+      const status = () => site.page.getAttribute('respcast-channel', 'status')
+      await first.reached
+      expect(await status()).toBe('pending')
+      site.answer = (html) => html
+      first.open()
+      await site.assertStatus('live')
+
+      site.answer = older.pass
+      await site.add('published')
+      await older.reached
+      await site.page.evaluate("addEventListener('respcast:stale', () => (window.isStale = true))")
+      site.rows.push('missed')
+      await site.respcast.recheckChannel('team:7')
+      await expect.poll(() => site.page.evaluate('window.isStale')).toBe(true)
+      expect(await status()).toBe('pending')
+      site.answer = newer.pass
+      older.open()
+      await newer.reached
+      expect(await status()).toBe('pending')
+      newer.open()
+      await site.assertRows()
+      await site.assertStatus('live')
+    })
+
+    test.each(['', ' throttle:0.3s'])(
+      'stays live during the reloads of messages%s',
+      async (rest) => {
+        const change = (html) => html.replace(':message', `:message${rest}`)
+        const site = await start(change(element([])), change)
+        await site.assertRows()
+        await site.assertStatus('live')
+        site.answer = (html) => sleep(100, change(html))
+        await site.page.evaluate(`globalThis.seen = new Set()
+        setInterval(() => seen.add(document.querySelector('respcast-channel').getAttribute('status')))`)
+        for (const row of ['first', 'second', 'third']) await site.add(row)
+        await site.assertRows()
+        await site.page.waitForTimeout(500)
+        expect(await site.page.evaluate('[...seen]')).toEqual(['live'])
+      },
+    )
 
     test.each([403, 404, 500])('is pending after a reload that gets %i', async (status) => {
       const site = await start()
@@ -178,7 +255,7 @@ describeInChromium('<respcast-channel> with htmx', (browser) => {
 
     test.each([
       ['a write', 'hx-get', 'hx-post', {}],
-      ['a reload without the trigger stale', 'respcast:stale, ', '', {}],
+      ['a reload for any element', 'stale, respcast:message', 'message from:body', {}],
       ...(library === 'htmx-4'
         ? [['a retargeted reload', '', '', { 'hx-retarget': 'respcast-channel' }]]
         : []),

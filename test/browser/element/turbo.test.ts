@@ -71,6 +71,22 @@ describeInChromium('<respcast-channel> with Turbo', (browser) => {
     await site.assertStatus('live')
   })
 
+  test('is pending after a reload that hangs, and repeats it', async () => {
+    const site = await start()
+    await expect.poll(() => site.count('/rows')).toBe(1)
+    await site.page.clock.install()
+    const never = gate()
+    site.answer = never.pass
+    await site.page.reload()
+    await never.reached
+    await site.page.clock.fastForward(30_000)
+    await site.assertStatus('pending')
+    site.rows.push('unpublished')
+    site.answer = (each) => each
+    await site.assertRows()
+    await site.assertStatus('live')
+  })
+
   test("reloads with Turbo's Accept header, and with one that tells it from a visit", async () => {
     const site = await start()
     await expect

@@ -3,8 +3,8 @@ import type { Delivered } from '../../client/subscription/subscriber.ts'
 import { SubscriptionStore } from '../store/subscription-store.ts'
 import { beginInsertion, handOver, requestedAt, takeOver, tick } from './freshness.ts'
 import type { Freshness } from './freshness.ts'
-import { watchHtmxReloads } from './htmx-reloads.ts'
-import { htmxAttribute, htmxSettled } from './htmx.ts'
+import { watchHtmxReloads, type HtmxReloads } from './htmx-reloads.ts'
+import { htmxAttribute, htmxSettled, reloadTriggerOf } from './htmx.ts'
 import { checkSession, pageConnection, type PageConnection } from './page-connection.ts'
 import { connectToTurbo, fetchStream, isPreview, onTurboVisit } from './turbo.ts'
 import { renderStream, warnOfReload } from './turbo.ts'
@@ -30,7 +30,9 @@ export class ChannelElement extends HTMLElement {
   #freshness: Freshness = { changedAt: 0, reloadedAt: undefined }
   /** It is part of a cached page, which a response that is already on its way will replace. */
   #isPreview = false
-  #isReloading = (): boolean => false
+  #reloads: HtmxReloads | undefined
+  /** It is `live`, or waits only for a running htmx reload, which may replace it. */
+  #canHandOver = false
 
   /** The page's client, for presence and `socketId`. */
   get client(): PageConnection['client'] {
@@ -44,7 +46,7 @@ export class ChannelElement extends HTMLElement {
   disconnectedCallback(): void {
     this.#running?.abort()
     this.#running = undefined
-    if (this.#shown.status !== 'live' || this.#isPreview) return
+    if (!this.#canHandOver || this.#isPreview) return
     if (this.#store?.isReloadDue) this.#changed()
     handOver(this.getAttribute('name') ?? '', this.#freshness)
   }
@@ -60,6 +62,7 @@ export class ChannelElement extends HTMLElement {
     this.#running?.abort()
     this.#running = new AbortController()
     this.#isPreview = isPreview()
+    this.#canHandOver = false
     this.#show({ status: 'pending' })
     const { signal } = this.#running
     const htmlAt = this.#isPreview ? 0 : requestedAt()
@@ -84,6 +87,8 @@ export class ChannelElement extends HTMLElement {
     const freshness = (this.#freshness = inherited ?? { changedAt: tick(), reloadedAt: undefined })
     /** The next call of `onStale` is that of a subscription without a gap. */
     let isContinued = inherited !== undefined
+    /** It has replaced a live element, and waits a moment for htmx. That must not dim it at each message. */
+    let isSettling = false
     let timer: ReturnType<typeof setTimeout> | undefined
     const reloadSoon = (): void => {
       timer ??= setTimeout(() => {
@@ -95,38 +100,48 @@ export class ChannelElement extends HTMLElement {
       codec: 'text',
       onMessage: (message) => this.#receive(message, reloadSoon),
       onStale: async () => {
-        if (!isContinued) this.#changed()
+        const hasGap = !isContinued || htmlAt < (freshness.gapAt ?? 0)
+        if (!isContinued) {
+          this.#changed()
+          freshness.gapAt = freshness.changedAt
+        }
+        const isCurrent = freshness.reloadedAt !== undefined
+        isSettling = isContinued
         isContinued = false
-        if (freshness.reloadedAt !== undefined) return htmxSettled(this)
+        show()
         await htmxSettled(this)
-        await this.#reload(signal)
+        isSettling = false
+        if (hasGap && !isCurrent) reloads.gap()
+        if (!isCurrent) await this.#reload(signal)
       },
     })
     this.#store = store
-    let hasFailedReload = false
     const show = (): void => {
+      if (signal.aborted) return
       const { status, error } = store.snapshot()
+      const isSubscribed = status === 'live' || (status === 'pending' && isSettling)
+      this.#canHandOver = isSubscribed && error === undefined && !reloads.hasFailed()
       if (error !== undefined || status === 'ended') this.#show({ status: 'denied', error })
-      else this.#show({ status: hasFailedReload && status === 'live' ? 'pending' : status })
-      // An element that was not live at once may have missed a message.
-      isContinued &&= status === 'live'
+      else if (!isSubscribed) this.#show({ status })
+      else
+        this.#show({ status: reloads.hasFailed() || reloads.isCatchingUp() ? 'pending' : 'live' })
     }
-    signal.addEventListener('abort', store.subscribe(show))
-    show()
     // Morphing keeps the element, and can put older content into it.
     onTurboVisit('morphed', () => requestedAt() < freshness.changedAt && store.invalidate(), signal)
-    this.#isReloading = watchHtmxReloads({
+    const reloads = watchHtmxReloads({
       element: this,
       isOwn: (event) => event !== undefined && this.#dispatched.has(event),
       outdated: () => (freshness.reloadedAt = undefined),
       // It is stale anyway when it returns from a denial.
-      again: () => this.#shown.status === 'denied' || this.#dispatch('stale'),
-      ended: (hasFailed) => {
-        hasFailedReload = hasFailed
-        show()
-      },
+      again: () => this.#shown.status === 'denied' || this.#dispatchStale(),
+      changed: show,
       signal,
     })
+    this.#reloads = reloads
+    signal.addEventListener('abort', store.subscribe(show))
+    show()
+    // A subscription that is confirmed at once has called `onStale` by then. Any other may have missed a message.
+    queueMicrotask(() => (isContinued = false))
   }
 
   async #reload(signal: AbortSignal): Promise<void> {
@@ -136,10 +151,17 @@ export class ChannelElement extends HTMLElement {
     const stream = url ? await fetchStream(url, checkSession) : undefined
     if (signal.aborted) return
     // htmx would queue this reload, and drop it if the running one replaces the element.
-    if (!this.#isReloading()) this.#freshness.reloadedAt = href
+    if (!this.#reloads?.isRunning()) this.#freshness.reloadedAt = href
     this.#freshness.skipped = undefined
     if (stream !== undefined) this.#stream(stream, startAt)
+    this.#dispatchStale()
+  }
+
+  #dispatchStale(): void {
     this.#dispatch('stale')
+    const trigger = reloadTriggerOf(this)
+    // It is meant for htmx alone, so it does not bubble.
+    if (trigger && trigger !== 'respcast:stale') this.dispatchEvent(new CustomEvent(trigger))
   }
 
   #receive(message: Delivered<string>, reloadSoon: () => void): void {

@@ -1,5 +1,5 @@
-import { repeatDelayMs } from '../../client/subscription/loads.ts'
-import { htmxAttribute, onHtmxRequest, throttleMsOf } from './htmx.ts'
+import { repeatDelayMs, TIMEOUT_MS } from '../../client/subscription/loads.ts'
+import { onHtmxRequest, reloadTriggerOf, throttleMsOf, type HtmxRequest } from './htmx.ts'
 import { checkSession } from './page-connection.ts'
 
 interface ReloadParts {
@@ -10,9 +10,20 @@ interface ReloadParts {
   readonly outdated: () => void
   /** Asks for another reload. */
   readonly again: () => void
-  /** A reload has ended. @param hasFailed Some content is that from before a failed reload. */
-  readonly ended: (hasFailed: boolean) => void
+  /** A reload has started or ended. */
+  readonly changed: () => void
   readonly signal: AbortSignal
+}
+
+/** The state of an element's htmx reloads. */
+export interface HtmxReloads {
+  isRunning(): boolean
+  /** Some content is that from before a failed reload. */
+  hasFailed(): boolean
+  /** A reload is in flight, and the content is that from before a {@link gap}. */
+  isCatchingUp(): boolean
+  /** Reports a change that only a reload that starts later will show. */
+  gap(): void
 }
 
 /** The paths whose reloads were redirected although the user was signed in. */
@@ -21,17 +32,18 @@ const regularRedirects = new Set<string>()
 /**
  * Watches the htmx requests that an element's events trigger, and asks for another one when the page could stay behind:
  *
- * - A reload has failed, as during a deploy of the application.
+ * - A reload has failed or timed out, as during a deploy of the application.
  * - `throttle` has dropped the last message, as htmx 2 does.
  * - A reload has overlapped a write that returned HTML. The older response may have come last, and with `toOthers()` no message follows.
  *
  * A reload that is rejected or redirected may mean that the session has ended. The token route decides that, so no login page is shown.
- *
- * @returns A function that reports whether a reload is in flight.
  */
-export function watchHtmxReloads(parts: ReloadParts): () => boolean {
-  const { element, isOwn, outdated, again, ended, signal } = parts
-  const reloads = new Set<unknown>()
+export function watchHtmxReloads(parts: ReloadParts): HtmxReloads {
+  const { element, isOwn, outdated, again, changed, signal } = parts
+  /** The reloads in flight, each with its timeout. */
+  const reloads = new Map<unknown, ReturnType<typeof setTimeout>>()
+  /** The reloads that were in flight at the last gap, until a later one has ended. */
+  let beforeGap: Set<unknown> | undefined
   /** The reloads in flight whose responses are not shown. */
   const dropped = new Set<unknown>()
   /** The elements whose last reload has failed. */
@@ -47,6 +59,26 @@ export function watchHtmxReloads(parts: ReloadParts): () => boolean {
   }
   signal.addEventListener('abort', () => clearTimeout(timer))
 
+  const end = ({ id, source, url, status }: HtmxRequest): void => {
+    if (!reloads.has(id)) return
+    clearTimeout(reloads.get(id))
+    reloads.delete(id)
+    if (!beforeGap?.delete(id) && beforeGap?.size === 0) beforeGap = undefined
+    if (dropped.delete(id) || status === 0 || status >= 400) failed.add(source)
+    else failed.delete(source)
+    for (const each of failed) if (!each?.isConnected) failed.delete(each)
+    // By then, htmx has started a reload that it has queued.
+    queueMicrotask(changed)
+    if (status >= 400 && source === element)
+      console.error(`Respcast: the reload ${url} answered ${status}, so its content is outdated.`)
+    const isRejected = [401, 403].includes(status)
+    if (isRejected && !wasRejected) void checkSession()
+    wasRejected = isRejected
+    if (!isTemporary(status)) return void (repeats = 0)
+    outdated()
+    againIn(repeatDelayMs(repeats++, Math.random))
+  }
+
   // It captures, so that it runs before htmx starts a reload.
   element.addEventListener(
     'respcast:message',
@@ -59,12 +91,20 @@ export function watchHtmxReloads(parts: ReloadParts): () => boolean {
 
   onHtmxRequest(
     'start',
-    ({ id, source, trigger, isWrite }) => {
+    (request) => {
+      const { id, source, trigger, isWrite } = request
       // The event of an inner element counts too, because that one may be gone by the end.
       if (isOwn(trigger) || (source === element && trigger?.type.startsWith('respcast:'))) {
         clearTimeout(timer)
-        reloads.add(id)
+        const giveUp = (): void => {
+          // htmx may report no end, as for a source that has left the document.
+          if (!signal.aborted) end({ ...request, status: 0 })
+          // It would hold up the source's next request.
+          request.abort()
+        }
+        reloads.set(id, setTimeout(giveUp, TIMEOUT_MS))
         for (const write of writes.keys()) writes.set(write, true)
+        changed()
       } else if (isWrite) writes.set(id, reloads.size > 0)
     },
     signal,
@@ -84,9 +124,7 @@ export function watchHtmxReloads(parts: ReloadParts): () => boolean {
       if (!redirectedFrom || regularRedirects.has(redirectedFrom) || !reloads.has(id)) return
       // Only a response that can be requested again is dropped.
       const isDropped =
-        !isWrite &&
-        element.contains(target ?? null) &&
-        htmxAttribute(element, 'trigger').includes('respcast:stale')
+        !isWrite && element.contains(target ?? null) && reloadTriggerOf(element) !== undefined
       if (isDropped) {
         event.preventDefault()
         dropped.add(id)
@@ -103,30 +141,27 @@ export function watchHtmxReloads(parts: ReloadParts): () => boolean {
 
   onHtmxRequest(
     'end',
-    ({ id, source, url, status }) => {
+    (request) => {
+      const { id, status } = request
       const isOverlapped = writes.get(id)
       writes.delete(id)
       if (isOverlapped && status !== 204) {
         outdated()
         again()
       }
-      if (!reloads.delete(id)) return
-      if (dropped.delete(id) || status === 0 || status >= 400) failed.add(source)
-      else failed.delete(source)
-      for (const each of failed) if (!each?.isConnected) failed.delete(each)
-      ended(failed.size > 0)
-      if (status >= 400 && source === element)
-        console.error(`Respcast: the reload ${url} answered ${status}, so its content is outdated.`)
-      const isRejected = [401, 403].includes(status)
-      if (isRejected && !wasRejected) void checkSession()
-      wasRejected = isRejected
-      if (!isTemporary(status)) return void (repeats = 0)
-      outdated()
-      againIn(repeatDelayMs(repeats++, Math.random))
+      end(request)
     },
     signal,
   )
-  return () => reloads.size > 0
+  return {
+    isRunning: () => reloads.size > 0,
+    hasFailed: () => failed.size > 0,
+    isCatchingUp: () => beforeGap !== undefined && reloads.size > 0,
+    gap() {
+      beforeGap = new Set(reloads.keys())
+      changed()
+    },
+  }
 }
 
 function isTemporary(status: number): boolean {

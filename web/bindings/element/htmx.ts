@@ -26,7 +26,10 @@ interface Detail {
       readonly method: string
       readonly action: string
       readonly body?: unknown
+      readonly abort?: () => void
     }
+    /** The request's phase, which begins with `error` after an exception. */
+    readonly status?: string
     readonly response?: { readonly status: number; readonly raw?: Response }
   }
 }
@@ -41,10 +44,11 @@ export interface HtmxRequest {
   readonly trigger: Event | undefined
   readonly url: string
   readonly isWrite: boolean
-  /** 0 without a response. */
+  /** 0 without a complete response. */
   readonly status: number
   /** The requested path, if a redirect has done more than add a slash to it. */
   readonly redirectedFrom: string | undefined
+  readonly abort: () => void
 }
 
 const EVENTS = {
@@ -113,8 +117,9 @@ function requestOf(detail: Detail): HtmxRequest {
     trigger: ctx?.sourceEvent ?? requestConfig?.triggeringEvent,
     url,
     isWrite: (ctx?.request?.method ?? requestConfig?.verb)?.toLowerCase() !== 'get',
-    status: ctx?.response?.status ?? xhr?.status ?? 0,
+    status: ctx?.status?.startsWith('error') ? 0 : (ctx?.response?.status ?? xhr?.status ?? 0),
     redirectedFrom: answered && pathOf(answered) !== pathOf(url) ? pathOf(url) : undefined,
+    abort: () => (xhr ?? ctx?.request)?.abort?.(),
   }
 }
 
@@ -125,6 +130,15 @@ function pathOf(url: string): string {
 /** An element's attribute `hx-<name>`, or an empty string. */
 export function htmxAttribute(element: Element, name: 'get' | 'trigger'): string {
   return element.getAttribute(`hx-${name}`) ?? element.getAttribute(`data-hx-${name}`) ?? ''
+}
+
+/** The type of an event that makes htmx reload a stale element. Without the trigger `respcast:stale`, one for messages stands in. */
+export function reloadTriggerOf(element: Element): string | undefined {
+  const triggers = htmxAttribute(element, 'trigger')
+  if (triggers.includes('respcast:stale')) return 'respcast:stale'
+  if (!htmxAttribute(element, 'get')) return undefined
+  // A filter needs a real message, and `from` listens elsewhere.
+  return /(?:^|,)\s*(respcast:[^\s,[]+)(?![^\s,]|[^,]*\bfrom:)/.exec(triggers)?.[1]
 }
 
 /** The interval of `throttle` in an element's triggers, or 0. */

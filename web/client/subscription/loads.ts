@@ -5,7 +5,7 @@ import type { Environment } from '../environment.ts'
 import type { Pause } from '../types.ts'
 
 /** A slower load counts as failed, so that it cannot hold up messages for good. */
-const TIMEOUT_MS = 30_000
+export const TIMEOUT_MS = 30_000
 
 /** The least time between the starts of two paced loads. */
 const INTERVAL_MS = 1000
