@@ -4,7 +4,7 @@ import redis
 from django.conf import settings
 from django.contrib.auth.signals import user_logged_out
 from django.db import transaction
-from django.db.models.signals import post_delete, post_save
+from django.db.models.signals import post_delete, post_save, pre_delete, pre_save
 from django.dispatch import receiver
 
 from .models import Membership, Task
@@ -21,14 +21,24 @@ def access_changed(user_id):
     transaction.on_commit(lambda: recheck.delay(user_id), robust=True)
 
 
+# A row can move to another team or user, which affects the previous one too.
+@receiver([pre_save, pre_delete], sender=Task)
+@receiver([pre_save, pre_delete], sender=Membership)
+def remember_previous(sender, instance, using, **kwargs):
+    stored = sender._base_manager.using(using).filter(pk=instance.pk).first()
+    instance._previous = stored or instance
+
+
 @receiver([post_save, post_delete], sender=Task)
 def task_changed(instance, **kwargs):
-    publish(f"team:{instance.team_id}")
+    for team_id in {instance._previous.team_id, instance.team_id}:
+        publish(f"team:{team_id}")
 
 
 @receiver([post_save, post_delete], sender=Membership)
 def membership_changed(instance, **kwargs):
-    access_changed(instance.user_id)
+    for user_id in {instance._previous.user_id, instance.user_id}:
+        access_changed(user_id)
 
 
 @receiver([post_save, post_delete], sender=settings.AUTH_USER_MODEL)
