@@ -36,10 +36,6 @@ const expecting = (count: number, result: Promise<number> | undefined) =>
   result?.then((got) => assert.equal(got, count))
 
 export const FEATURES: readonly Feature[] = [
-  publishing(1, 100, 1),
-  publishing(2_000, 100, 100),
-  publishing(2_000, 100, 1),
-  publishing(100, 50_000, 100),
   ...KEPT.map(({ channel, count, bytes }): Feature => {
     const pageSize = Math.min(count, bytes > 100 ? 10 : 1_000)
     return {
@@ -56,4 +52,9 @@ export const FEATURES: readonly Feature[] = [
     run: ({ members }) => expecting(size, members?.(`lobby:${size}`)),
   })),
   { name: 'Recheck a user', run: ({ recheck }) => recheck?.(crypto.randomUUID()) },
+  // Last, since they evict the kept messages.
+  publishing(1, 100, 1),
+  publishing(2_000, 100, 100),
+  publishing(2_000, 100, 1),
+  publishing(100, 50_000, 100),
 ]
