@@ -26,7 +26,7 @@ export class ValueSink implements CallerSink {
   writer: Writer | undefined
   listener: CallerSink['listener']
   readonly #scheduler: Pick<Scheduler, 'repeat'>
-  readonly #reader = new RespReader({ maxItems: Infinity })
+  readonly #reader = new RespReader({ maxItems: Infinity, copies: false })
   readonly #unparsed: Uint8Array[] = []
   #hasEnded = false
 

@@ -73,7 +73,7 @@ export class EventSink extends SocketSink implements CallerSink {
   }
 
   translate(frames: Buffer): Buffer {
-    const reader = new RespReader()
+    const reader = new RespReader({ copies: false })
     reader.push(frames)
     let events = ''
     for (let value = reader.next(); value !== undefined; value = reader.next()) {

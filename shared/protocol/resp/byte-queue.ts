@@ -45,31 +45,35 @@ export class ByteQueue {
       const chunk = this.#chunks[0]
       if (!chunk) return undefined
       const end = chunk.indexOf(LF, this.#at)
-      const piece = chunk.subarray(this.#at, end < 0 ? chunk.length : end + 1)
+      const from = this.#at
+      const to = end < 0 ? chunk.length : end + 1
       // An unfinished line may hold its CR, a finished one CR and LF.
-      if (this.#gatheredBytes + piece.length > maxBytes + (end < 0 ? 1 : 2)) {
+      if (this.#gatheredBytes + to - from > maxBytes + (end < 0 ? 1 : 2)) {
         throw new RespProtocolError('ERR_RESP_LINE_LIMIT', `Line exceeds ${maxBytes} bytes`)
       }
-      this.#advance(piece.length)
-      if (end >= 0 && this.#gatheredBytes === 0) return withoutLineEnd(piece)
-      this.#gather(piece, maxBytes + 2)
-      if (end >= 0) return withoutLineEnd(this.#release())
+      this.#advance(to - from)
+      if (end >= 0 && this.#gatheredBytes === 0) return contentOfLine(chunk, from, to)
+      this.#gather(chunk.subarray(from, to), maxBytes + 2)
+      if (end < 0) continue
+      const line = this.#release()
+      return contentOfLine(line, 0, line.length)
     }
   }
 
   /**
-   * Takes exactly `length` bytes, as a copy that the caller owns.
+   * Takes exactly `length` bytes.
    *
+   * @param copies The caller owns the result. Otherwise it may be a view of a chunk.
    * @returns Undefined while they have not all arrived; the same length must then be asked for again.
    */
-  takeBlock(length: number): Uint8Array | undefined {
+  takeBlock(length: number, copies: boolean): Uint8Array | undefined {
     while (this.#gatheredBytes < length) {
       const chunk = this.#chunks[0]
       if (!chunk) return undefined
       const piece = chunk.subarray(this.#at, this.#at + length - this.#gatheredBytes)
       this.#advance(piece.length)
       // `slice` of a Buffer of Node.js is no copy.
-      if (piece.length === length) return new Uint8Array(piece)
+      if (piece.length === length) return copies ? new Uint8Array(piece) : piece
       this.#gather(piece, length)
     }
     return this.#release()
@@ -103,10 +107,10 @@ export class ByteQueue {
   }
 }
 
-function withoutLineEnd(line: Uint8Array): Uint8Array {
-  const content = line.subarray(0, -2)
-  if (line.at(-2) !== CR || content.includes(CR)) {
+/** @param to The position after the LF. */
+function contentOfLine(bytes: Uint8Array, from: number, to: number): Uint8Array {
+  if (to - from < 2 || bytes.indexOf(CR, from) !== to - 2) {
     throw new RespProtocolError('ERR_RESP_LINE', 'Line must end with CRLF')
   }
-  return content
+  return bytes.subarray(from, to - 2)
 }

@@ -35,6 +35,8 @@ const VERBATIM = 0x3d // =
 /** Type of a value with attributes; no byte has this number. */
 const DECORATED = -1
 
+const BULK_END = [0x0d, 0x0a]
+
 const TYPE_BYTES = '+-:_#,($!=*%~>|'
 
 /** More bytes are needed. */
@@ -59,13 +61,15 @@ interface OpenBulk {
   /** The content; undefined while it has not all arrived. */
   content: Uint8Array | undefined
   readonly length: number
+  /** The bytes of the closing CR LF that have been read. */
+  ended: number
 }
 
 /**
  * Reads RESP2 and RESP3 values from bytes that arrive in chunks of any size.
  *
  * `push` the bytes as they arrive, then call `next` until it returns undefined. Memory grows with the bytes received, never with
- * an announced length. Bulk strings are copies that the caller owns.
+ * an announced length. By default, bulk strings are copies that the caller owns.
  *
  * Streamed strings and aggregates (`$?`, `*?`) are refused: no server sends them.
  *
@@ -73,6 +77,7 @@ interface OpenBulk {
  */
 export class RespReader {
   readonly #limits: ReaderLimits
+  readonly #copies: boolean
   readonly #bytes = new ByteQueue()
   readonly #open: OpenAggregate[] = []
   #type: number | undefined
@@ -81,7 +86,9 @@ export class RespReader {
   #items = 0
   #failure: RespProtocolError | undefined
 
-  constructor(limits: Partial<ReaderLimits> = {}) {
+  /** With `copies: false`, bulk strings are views of the chunks. That is faster, but a value that is kept holds its whole chunk in memory. */
+  constructor({ copies = true, ...limits }: Partial<ReaderLimits> & { copies?: boolean } = {}) {
+    this.#copies = copies
     this.#limits = { ...DEFAULT_LIMITS, ...limits }
   }
 
@@ -170,17 +177,20 @@ export class RespReader {
       const limit = this.#limits.maxBulkBytes
       throw new RespProtocolError('ERR_RESP_BULK_LIMIT', `Bulk string exceeds ${limit} bytes`)
     }
-    this.#bulk = { type, length, content: undefined }
+    this.#bulk = { type, length, content: undefined, ended: 0 }
     return OPENED
   }
 
   #readBulk(bulk: OpenBulk): Step {
-    bulk.content ??= this.#bytes.takeBlock(bulk.length)
+    bulk.content ??= this.#bytes.takeBlock(bulk.length, this.#copies)
     if (bulk.content === undefined) return MORE
-    const end = this.#bytes.takeBlock(2)
-    if (end === undefined) return MORE
-    if (end[0] !== 0x0d || end[1] !== 0x0a) {
-      throw new RespProtocolError('ERR_RESP_BULK_END', 'Bulk string must end with CRLF')
+    for (; bulk.ended < BULK_END.length; bulk.ended++) {
+      const byte = this.#bytes.peek()
+      if (byte === undefined) return MORE
+      if (byte !== BULK_END[bulk.ended]) {
+        throw new RespProtocolError('ERR_RESP_BULK_END', 'Bulk string must end with CRLF')
+      }
+      this.#bytes.skip()
     }
     this.#bulk = undefined
     const { type, content } = bulk

@@ -239,6 +239,17 @@ describe('a reader does not depend on what it was promised', () => {
     expect((value as Uint8Array).buffer.byteLength).toBe(3)
   })
 
+  test('without copies, bulk strings are the same wherever the stream is cut', () => {
+    const stream = bytes('*3\r\n$3\r\nabc\r\n$0\r\n\r\n$2\r\n\r\n\r\n')
+    for (let cut = 0; cut < stream.length; cut++) {
+      const reader = new RespReader({ copies: false })
+      reader.push(stream.subarray(0, cut))
+      expect(reader.next()).toBeUndefined()
+      reader.push(stream.subarray(cut))
+      expect(reader.next()).toEqual(['abc', '', '\r\n'].map(bytes))
+    }
+  })
+
   test('a bulk string gathered from pieces has no spare room', () => {
     const [value] = readAll(Array.from(bytes('$5\r\nhello\r\n'), (byte) => Uint8Array.of(byte)))
     expect((value as Uint8Array).buffer.byteLength).toBe(5)
