@@ -48,7 +48,14 @@ export function string(description: string): Schema<string> {
 
 /** A string argument, by default not empty. */
 export function text(description: string, maxBytes: number, more?: JsonSchema): Schema<string> {
-  return { ...string(description), minLength: 1, 'x-max-bytes': maxBytes, ...more }
+  const { minLength = 1, ...rest } = more ?? {}
+  // For any minLength, also 0, the validator counts the characters of the whole text.
+  return {
+    ...string(description),
+    ...(minLength > 0 && { minLength }),
+    'x-max-bytes': maxBytes,
+    ...rest,
+  }
 }
 
 /** One of several words. */
