@@ -114,15 +114,20 @@ const folder = folderWith(
 )
 
 beforeAll(async () => {
-  const prisma = [
-    'prisma@8',
-    '@prisma/orm-postgres@8',
-    'prisma7@npm:prisma@7',
-    '@prisma/client@7',
-    '@prisma/adapter-pg@7',
-  ]
+  const prisma = ['prisma@8', 'prisma7@npm:prisma@7', '@prisma/client@7', '@prisma/adapter-pg@7']
   const others = ['pg', 'postgres', 'drizzle-orm', 'kysely', 'knex']
   await installPacked(folder, [...prisma, ...others, ...pinned('@types/node', '@types/pg')])
+  // Prisma's command line needs the very version that it depends on, and a newer one can be released first.
+  const { dependencies } = JSON.parse(
+    readFileSync(join(folder, 'node_modules/prisma/package.json'), 'utf8'),
+  )
+  const orm = '@prisma/orm-postgres'
+  await run(folder, 'npm', [
+    'install',
+    '--ignore-scripts',
+    '--save-exact',
+    `${orm}@${dependencies[orm]}`,
+  ])
   // Only migrations need the engine, which Prisma would download.
   const offline = {
     PRISMA_SCHEMA_ENGINE_BINARY: '/bin/false',
