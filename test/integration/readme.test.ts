@@ -1,5 +1,3 @@
-import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { createClient } from '@redis/client'
 import { expect, onTestFinished, test } from 'vitest'
 import { defineChannels } from '../../server/backend/index.ts'
@@ -10,12 +8,8 @@ import { connectBrowser } from '../support/client/browser-client.ts'
 import { run } from '../support/manual/answers-guide.ts'
 import { namedBlock } from '../support/manual/named-blocks.ts'
 import { freePort } from '../support/network/free-port.ts'
-import { ROOT } from '../support/process.ts'
 
-test("the README's first lines work with the server and the client of its sample", async () => {
-  const [subscribe, publish, revoke] = readFileSync(join(ROOT, 'README.md'), 'utf8')
-    .matchAll(/^- \*\*An? .*: `(.*)`$/gm)
-    .map(([, line]) => line)
+test("the README's page shows what its backend publishes, until the channel is closed", async () => {
   const [declaration] = /defineChannels\(\{.*?^\}\)/ms.exec(namedBlock('README.md', 'server.mjs'))
   workingFolder()
   const [server, port] = [await listeningServer(), await freePort()]
@@ -27,16 +21,18 @@ test("the README's first lines work with the server and the client of its sample
     authorize: async (wish) => (await route(tokenRequest(wish.channels))).text(),
   })
   onTestFinished(() => client.close())
-  const redis = await createClient({ url: `redis://127.0.0.1:${port}` }).connect()
-  onTestFinished(() => redis.destroy())
 
-  const shown = []
-  const subscription = await run(`return [${subscribe}]`, {
-    client,
-    alert: (text) => shown.push(text),
-  })
-  await subscription[0].ready
-  await run(publish, { redis })
-  await expect.poll(() => shown).toEqual(['Hello'])
-  expect(revoke).toContain(`close-channel ${subscription[0].name} `)
+  const [shown, output] = [[], { value: '' }]
+  const document = {
+    body: { append: (text) => shown.push(text) },
+    createElement() {},
+    querySelector: () => output,
+  }
+  const [, script] = /^  import .*?$(.*)<\/script>/ms.exec(namedBlock('README.md', 'index.html'))
+  await run(script, { connect: () => client, document })
+  await expect.poll(() => output.value).toBe('live')
+  await run(namedBlock('README.md', 'publish.mjs').replace('6380', port), { createClient })
+  await expect.poll(() => shown).toEqual(['Shipped'])
+  await respcast.closeChannel('user:ann', { seconds: 600 })
+  await expect.poll(() => output.value).toBe('denied')
 })

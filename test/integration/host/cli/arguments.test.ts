@@ -16,11 +16,11 @@ const READ = "nonsense ...: unknown directive 'nonsense'"
 
 // No line starts a server: each file is invalid.
 test.each([
-  ['serve', 'serve', 1, `serve:1: ${READ}`],
+  ['serve ./serve', 'serve', 1, `serve:1: ${READ}`],
   ['serve a.conf', 'a.conf', 1, READ],
-  ['audit', 'audit', 1, READ],
-  ['audit --json', 'audit', 1, READ],
-  ['upstream-user --port 1', 'upstream-user', 1, READ],
+  ['./audit', 'audit', 1, READ],
+  ['audit --port 1', 'audit', 1, 'no response from 127.0.0.1:1'],
+  ['upstream-user --port 1', 'upstream-user', 0, 'ACL SETUSER'],
   ['publish news', 'publish', 2, 'missing message'],
   ['token', 'token', 2, 'Usage: respcast token'],
   ['version', 'version', 0, 'respcast '],

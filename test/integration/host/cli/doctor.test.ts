@@ -225,8 +225,8 @@ test('the facts need a login', async () => {
   expect((await fetch(`${url}/api/doctor`, { method: 'POST' })).status).toBe(401)
 })
 
-test('a configuration file named doctor starts a server', async () => {
+test('a configuration file named doctor starts a server as ./doctor', async () => {
   const cwd = folderWith({ doctor: `port ${await freePort()}\nhttp-port 0\nadmin-port 0` })
-  const server = respcast(open, ['doctor'], { cwd })
+  const server = respcast(open, ['./doctor'], { cwd })
   await expect(server.says('ready to accept connections')).resolves.toBeUndefined()
 })
