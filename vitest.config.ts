@@ -82,7 +82,7 @@ const ACCESS_PROMISES =
   'test/property/access/{busy-site,in-flight,promises,round-trips,scenarios}.test.ts'
 
 /** Once called, `embed` adopts every server of its process. */
-const EMBED = 'test/integration/{host/embedding/framework/embed,defaults}.test.ts'
+const EMBED = 'test/integration/{host/embedding/framework/embed,host/embedding/deploys,defaults}.test.ts'
 
 const FROM_TARBALLS = {
   globalSetup: [PREPARE, 'test/release/packages/pack.ts'],

@@ -170,7 +170,7 @@ describe.each(WAYS)('with %s', (way) => {
         await sleep(10)
       }
       await expect.poll(() => page.seen, { timeout: 30_000 }).toEqual(numbers)
-      expect(page.room.status).toBe('live')
+      await expect.poll(() => page.room.status, { timeout: 30_000 }).toBe('live')
     },
   )
 })

@@ -106,16 +106,20 @@ describe.concurrent.for(WAYS)('with %s', (way) => {
     async ({ expect, onTestFinished }) => {
       const { site } = project(way, onTestFinished)
       const variables = { PORT: `${await freePort()}` }
-      const old = await site(GRACEFUL, {}, variables)
+      const program = `${GRACEFUL}
+        server.on('request', ({ url }) => url === '/publish' && console.log('arrived'))`
+      const old = await site(program, {}, variables)
       const page = await old.page()
-      const next = await site(GRACEFUL, {}, variables)
+      const next = await site(program, {}, variables)
       // Both processes accept connections on the port.
       const answers = Array.from({ length: 20 }, (_, at) => next.call('publish', 'room:1', at))
-      await sleep(500)
+      // The kernel resets connections that a closing listener has not accepted.
+      await expect.poll(() => (old.output() + next.output()).match(/arrived/g)).toHaveLength(20)
       expect((await old.stop()).code).toBe(0)
       expect(await Promise.all(answers)).toEqual(answers.map(() => expect.any(Number)))
       await expect.poll(() => page.seen.length, { timeout: 30_000 }).toBe(20)
-      expect([page.room.status, next.log()]).toEqual(['live', ''])
+      await expect.poll(() => page.room.status, { timeout: 30_000 }).toBe('live')
+      expect(next.log()).toBe('')
     },
   )
 })
