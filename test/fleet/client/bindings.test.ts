@@ -34,13 +34,13 @@ test.each(CLIENTS)('over %s, bindings recover from a new epoch', async (_transpo
   }
   await backend.subscribe('room:2', { from: 'now' }).ready
   const from = await backend.position()
-  const kept = show({ from: { last: 50 }, reloadOnGap: true })
+  const kept = show({ from: { last: 50 } })
   const stored = show({
     from,
     onGap: (): void =>
       void backend.position().then((now) => stored.offer({ from: now, initial: rows })),
   })
-  const stores = [kept, stored, show({ from: { last: 50 } })]
+  const stores = [kept, stored, show({ from: { last: 50 }, reloadOnGap: false })]
   const values = () => stores.map((store) => store.snapshot().value)
   await publish('a')
   await eventually(values).toEqual(['a', 'a', 'a'])
