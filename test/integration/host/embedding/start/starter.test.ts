@@ -1,5 +1,4 @@
 // A process without an upstream has Respcast's state only once it has had an HTTP server.
-import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, test } from 'vitest'
 import { GRACEFUL, project, WAYS } from '../../../../support/application/embedding-process.ts'
 import { freePort } from '../../../../support/network/free-port.ts'
