@@ -64,6 +64,7 @@ export const FRAMEWORKS = {
     script: (code) => [python(), 'manage.py', 'shell', '-c', code],
     code: {
       clearCache: 'from django.core.cache import cache; cache.clear()',
+      reassignMembership: 'row = Membership.objects.get(user_id=2); row.user_id = 1; row.save()',
       rollBackRemoval: `from django.db import transaction
 with transaction.atomic():
     Membership.objects.filter(user_id=1).delete()
@@ -100,6 +101,7 @@ with transaction.atomic():
     script: (code) => ['ruby', 'bin/rails', 'runner', code],
     code: {
       clearCache: 'Rails.cache.clear',
+      reassignMembership: 'Membership.find_by(user_id: 2).update!(user_id: 1)',
       rollBackRemoval:
         'Membership.transaction { Membership.find_by(user_id: 1).destroy; raise ActiveRecord::Rollback }',
     },
@@ -137,6 +139,7 @@ with transaction.atomic():
     script: (code) => ['php', 'artisan', 'tinker', '--execute', code],
     code: {
       clearCache: "Artisan::call('cache:clear');",
+      reassignMembership: "App\\Models\\Membership::find(2)->update(['user_id' => 1]);",
       rollBackRemoval:
         'DB::beginTransaction(); App\\Models\\Membership::find(1)->delete(); DB::rollBack();',
     },

@@ -68,6 +68,16 @@ describeInChromium('the guide in a browser', (browser) => {
       expect(new URL(ann.url()).pathname).toMatch(/^\/teams\/1\/?$/)
     })
 
+    test('rechecks both users of a reassigned membership', async () => {
+      const site = await start(backend)
+      const bob = await site.logIn('bob')
+      await site.runCode(backend.code.reassignMembership)
+      await assertStatus(bob, 'denied')
+      const rechecked = async () =>
+        (await site.api.revocations()).revocations.map(({ target }) => target).toSorted()
+      await poll(rechecked).toEqual(['1', '2'])
+    })
+
     test('shows a session that has ended without a recheck, and a login returns to the page', async () => {
       const site = await start(backend)
       await assertEndOfSession(site, backend)
