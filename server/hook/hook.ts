@@ -10,14 +10,12 @@ import { shown, type PeerFields, type PeerLog } from '../foundation/base/log.ts'
 import { kindOf } from './call-error.ts'
 import { CheckedVerdicts } from './checked.ts'
 import { CallQueue, type CallLimits, type Claim } from './calls.ts'
+import { LateCalls } from './late-calls.ts'
 import type { PublishHookMessage } from '../../shared/protocol/hook/publish-hook.ts'
 import { failure, HOOK_OUTCOMES, verdictOf, type HookOutcome, type Verdict } from './verdict.ts'
 
 /** The target of a hook that an application has added. */
 export const IN_APPLICATION = 'onPublish'
-
-/** A hook may go on after the abort, and never answer. This long after the timeout, it is taken to have stored its message. */
-const LATE_STORE_MS = 10_000
 
 /** Its result is validated, since applications may be plain JavaScript. */
 export type HookHandler = (message: PublishHookMessage) => unknown
@@ -42,7 +40,7 @@ export interface HookRequest extends Pick<HookCall, 'user' | 'key'> {
   readonly isCheck: boolean
   /** Called when the call begins. @returns Undefined if the publisher has gone meanwhile. */
   readonly message: () => Omit<PublishHookMessage, 'signal'> | undefined
-  /** Called whenever a call that has timed out may have stored the message. */
+  /** Called if a call that has timed out may have stored the message, and no retry has delivered it. */
   readonly onLate?: () => void
 }
 
@@ -59,6 +57,7 @@ export class Hook {
   readonly durations = { count: 0, seconds: 0 }
   readonly health = new HookHealth()
   readonly #checked = new CheckedVerdicts()
+  readonly #late: LateCalls
   readonly #parts: HookParts
   readonly #handler: HookHandler
   readonly #aborts = new Set<AbortController>()
@@ -66,6 +65,7 @@ export class Hook {
   constructor(parts: HookParts, pattern: string, target: string, handler: HookHandler) {
     this.#parts = parts
     this.#handler = handler
+    this.#late = new LateCalls(parts.clock)
     this.pattern = pattern
     const texts = (parts.templates ?? []).map(({ text }) => toByteString(text))
     this.matches = hookMatcher(pattern, texts)
@@ -76,10 +76,11 @@ export class Hook {
   /** Never rejects. */
   async check(request: HookRequest): Promise<Verdict> {
     const { clock } = this.#parts
-    const key = (): string => `${request.key()}${request.id ?? ''}`
+    const key = (): string => messageKey(request)
     const verdict = this.#checked.take(key, clock.monotonicMs()) ?? (await this.#enqueue(request))
     if (request.isCheck && typeof verdict.answer !== 'string')
       this.#checked.add(key(), verdict, clock.monotonicMs())
+    if (!request.isCheck && verdict.answer === undefined) this.#late.passed(key)
     return verdict
   }
 
@@ -127,7 +128,8 @@ export class Hook {
     for (const abort of this.#aborts) abort.abort(new Error('the server is stopping'))
   }
 
-  async #call({ user, key, id, message, payer, onLate }: HookRequest): Promise<Verdict> {
+  async #call(request: HookRequest): Promise<Verdict> {
+    const { user, key, id, message, payer, onLate } = request
     const { clock, templates, limits } = this.#parts
     const { timeoutMs } = limits
     const abort = new AbortController()
@@ -145,13 +147,14 @@ export class Hook {
     }
     let hasAnswered = false
     let giveUp: (error: Error) => void
+    let asked: Promise<unknown>
     let hasTimedOut = false
     const timer = clock.after(timeoutMs, () => {
       const error = new Error(`no answer within ${timeoutMs} ms (publish-hook-timeout)`)
       hasTimedOut = true
       giveUp(error)
       abort.abort(error)
-      if (onLate) clock.after(LATE_STORE_MS, onLate)
+      if (onLate) this.#late.add(id === undefined ? id : messageKey(request), asked, onLate)
     })
     this.#aborts.add(abort)
     try {
@@ -159,9 +162,8 @@ export class Hook {
       if (fields === undefined) return failure('overloaded')
       const answer = await new Promise((resolve, reject) => {
         giveUp = reject
-        void Promise.resolve(ask({ ...fields, signal: abort.signal }))
-          .then(resolve, reject)
-          .then(() => hasTimedOut && onLate?.())
+        asked = Promise.resolve(ask({ ...fields, signal: abort.signal }))
+        asked.then(resolve, reject)
       }).finally(() => {
         this.durations.count++
         this.durations.seconds += (clock.monotonicMs() - startMs) / 1000
@@ -194,6 +196,10 @@ export class Hook {
     this.outcomes.set(verdict.outcome, (this.outcomes.get(verdict.outcome) ?? 0) + 1)
     return verdict
   }
+}
+
+function messageKey({ key, id }: HookRequest): string {
+  return `${key()}${id ?? ''}`
 }
 
 /** For the log. The failure to connect to a name with several addresses has only a code. */

@@ -296,7 +296,7 @@ test("a hook's late answer sends a gap to the pages of another gateway", async (
   const stored = Promise.withResolvers<void>()
   a.core.hooks.add('*', 'onPublish', () => stored.promise)
   for (const channel of ['chat', 'room:1'])
-    expect(await atA('XPUBLISH', channel, channel, 'x')).toBe(NOT_PUBLISHED)
+    expect(await atA('PUBLISH', channel, 'x')).toBe(NOT_PUBLISHED)
   stored.resolve()
   await eventually(() => gaps).toEqual(['chat', 'room:1'])
 })

@@ -291,17 +291,61 @@ test('a late answer sends a gap to the pages of its channel, and is no outage', 
   bed.calls[0]!.answer()
   expect(await gaps()).toEqual(GAPS)
   expect([bed.delivered(), bed.core.outageNotices.holdsLoss]).toEqual([[], false])
+  bed.core.clock.advance(10_000)
+  expect(await gaps()).toEqual(NO_GAPS)
 })
 
-test('an endpoint that has timed out causes a second gap, since it may store after the abort', async () => {
+test.each([{ reject: 'no' }, { drop: true }])('the late answer %j sends no gap', async (answer) => {
   const bed = new Bed()
-  bed.core.hooks.add('news', 'http://127.0.0.1/', ({ signal }) => once(signal, 'abort'))
+  const gaps = await bed.pages(...READERS)
+  await bed.ask(await bed.session(), 'PUBLISH', 'room:1', 'x')
+  bed.core.clock.advance(2_000)
+  bed.calls[0]!.answer(answer)
+  await bed.settle()
+  bed.core.clock.advance(10_000)
+  expect(await gaps()).toEqual(NO_GAPS)
+})
+
+test.each([
+  ['a retry that passes', ['XPUBLISH', 'm1'], undefined, NO_GAPS],
+  ['a retry that is dropped', ['XPUBLISH', 'm1'], { drop: true }, GAPS],
+  ['another message', ['XPUBLISH', 'm2'], undefined, GAPS],
+])('a late answer waits for a retry: after %s', async (_name, next, answer, expected) => {
+  const bed = new Bed()
+  const gaps = await bed.pages(...READERS)
+  const session = await bed.session()
+  await bed.ask(session, 'XPUBLISH', 'm1', 'room:1', 'x')
+  bed.core.clock.advance(2_000)
+  bed.calls[0]!.answer()
+  expect(await gaps()).toEqual(NO_GAPS)
+  await bed.ask(session, ...next, 'room:1', 'x')
+  bed.calls[1]!.answer(answer)
+  expect(await gaps()).toEqual(NO_GAPS)
+  bed.core.clock.advance(10_000)
+  expect(await gaps()).toEqual(expected)
+})
+
+test('an answer that comes after the gap sends another', async () => {
+  const bed = new Bed()
+  const gaps = await bed.pages(...READERS)
+  await bed.ask(await bed.session(), 'XPUBLISH', 'm1', 'room:1', 'x')
+  for (const ms of [2_000, 10_000]) bed.core.clock.advance(ms)
+  expect(await gaps()).toEqual(GAPS)
+  bed.calls[0]!.answer()
+  expect(await gaps()).toEqual(GAPS)
+})
+
+test('an endpoint that has timed out causes a gap later, since it may store after the abort', async () => {
+  const bed = new Bed()
+  bed.core.hooks.add('news', 'http://127.0.0.1/', ({ signal }) =>
+    once(new EventTarget(), 'answer', { signal }),
+  )
   const gaps = await bed.pages('SUBSCRIBE news')
   await bed.ask(await bed.session(), 'PUBLISH', 'news', 'x')
-  for (const ms of [2_000, 10_000]) {
-    bed.core.clock.advance(ms)
-    expect(await gaps()).toEqual(['gap news'])
-  }
+  bed.core.clock.advance(2_000)
+  expect(await gaps()).toEqual([''])
+  bed.core.clock.advance(10_000)
+  expect(await gaps()).toEqual(['gap news'])
 })
 
 test.each(
