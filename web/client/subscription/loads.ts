@@ -105,7 +105,8 @@ export class Loads {
       if (!parts.isConfirmed()) return
     }
     this.#isDue = this.#isUrgent = false
-    this.#isOutdated = parts.isSending?.() === true
+    // A load without a connection does not replace the repeat that it has cancelled.
+    this.#isOutdated = parts.isSending?.() === true || (this.#repeats > 0 && !parts.isConfirmed())
     this.#running = new AbortController()
     const attempt = this.#attempt(this.#running.signal)
     parts.hold?.(attempt)

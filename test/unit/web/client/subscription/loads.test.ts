@@ -257,3 +257,19 @@ describe.each(Object.keys(WAYS))('onChange in a %s', (way) => {
     expect([state().status, startsMs.length]).toEqual(['denied', 1])
   })
 })
+
+test.each(Object.keys(WAYS))(
+  'in a %s, reloads while offline do not end the repeats',
+  async (way) => {
+    const { client } = connected()
+    const onStale = vi.fn().mockRejectedValueOnce(new Error('offline'))
+    const { state } = WAYS[way](client, { onStale })
+    await pass(0)
+    client.disconnect()
+    for (const _ of 'ab') await pass(state().reload() ?? 10)
+    expect(onStale).toHaveBeenCalledTimes(3)
+    client.retry()
+    await pass(60_000)
+    expect([state().status, onStale.mock.calls.length]).toEqual(['live', 4])
+  },
+)
