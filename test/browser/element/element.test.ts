@@ -48,6 +48,18 @@ describeInChromium('<respcast-channel>', (browser) => {
     expect([await site.page.innerHTML('respcast-channel'), site.printed]).toEqual(['', []])
   })
 
+  test.each(['', 'await null'])('a listener replaces it once, after "%s"', async (wait) => {
+    const site = await startSite(browser(), { '/': () => pageWith(ELEMENT) })
+    await site.page.addInitScript(`globalThis.count = 0
+      document.addEventListener('respcast:stale', async ({ target }) => {
+        ${wait}
+        if (++count < 20) target.outerHTML = '${ELEMENT}'
+      })`)
+    await site.open()
+    await site.assertStatus('live')
+    expect(await site.page.evaluate('count')).toBe(1)
+  })
+
   test('shares one connection, and subscribes only while it is in the document', async () => {
     const body = ELEMENT + ELEMENT.replace(':7', ':8') + ELEMENT
     const meta = withMeta('data-prefix="app:"')

@@ -31,7 +31,7 @@ export class ChannelElement extends HTMLElement {
   /** It is part of a cached page, which a response that is already on its way will replace. */
   #isPreview = false
   #reloads: HtmxReloads | undefined
-  /** It is `live`, or waits only for a running htmx reload, which may replace it. */
+  /** It is `live`, or waits only for a running reload, which may replace it. */
   #canHandOver = false
 
   /** The page's client, for presence and `socketId`. */
@@ -154,6 +154,8 @@ export class ChannelElement extends HTMLElement {
     if (!this.#reloads?.isRunning()) this.#freshness.reloadedAt = href
     this.#freshness.skipped = undefined
     if (stream !== undefined) this.#stream(stream, startAt)
+    // A listener may replace it before it is `live`.
+    this.#canHandOver = !this.#reloads?.hasFailed()
     this.#dispatchStale()
   }
 
