@@ -418,7 +418,10 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
 
   #status(status: SubscriptionStatus): void {
     const paused = status === 'live' ? this.#reloads?.failure : undefined
-    const isBehind = status === 'live' && (this.#reloads?.isBehind || this.#recovery.needsSnapshot)
+    const { onGap, reloadOnGap } = this.reaction
+    const keepsHole = reloadOnGap === false && !onGap
+    const needsSnapshot = this.#recovery.needsSnapshot && !keepsHole
+    const isBehind = status === 'live' && (this.#reloads?.isBehind || needsSnapshot)
     this.changeStatus(isBehind ? 'pending' : status, this.#subscription !== undefined)
     if (isBehind) this.change({ paused, denial: undefined })
     if (status !== 'live') return

@@ -131,6 +131,11 @@ test('without onGap, from and initial count only at the start', async () => {
   })
 })
 
+test('with reloadOnGap: false, a stored position continues after a gap', async () => {
+  const result = await play('off bcde on f', { onGap: undefined, reloadOnGap: false })
+  expect(result).toMatchObject({ value: 'af', status: 'live' })
+})
+
 test('itemKey merges a row that is in both the snapshot and the replay', async () => {
   const options: Options = { itemKey: (letter) => letter }
   expect((await play('off bcde on stage load z offer f', options)).value).toBe('abcdezf')
