@@ -105,14 +105,16 @@ describe.each(Object.entries(BACKENDS))('the token route of %s', (_name, backend
     const client = connect(stack, {
       authorize: async ({ channels }) => (tokens.push(await bob.token(channels)), tokens.at(-1)),
     })
-    const subscriptions = [own, other].map((name) => client.subscribe(name, () => undefined))
+    // Only a subscriber is a member, and Laravel's room is a channel of its own.
+    const names = [own, ownRoom, other]
+    const subscriptions = names.map((name) => client.subscribe(name, () => undefined))
     const statuses = () => subscriptions.map(({ status }) => status).join()
     const room = client.presence(ownRoom)
-    await expect.poll(statuses).toBe('live,denied')
+    await expect.poll(statuses).toBe('live,live,denied')
     await expect.poll(() => [...(room.members?.keys() ?? [])]).toEqual(['jwt:2'])
 
     await stack.api.recheck('2')
-    await expect.poll(() => tokens.length > 1 && statuses()).toBe('live,denied')
+    await expect.poll(() => tokens.length > 1 && statuses()).toBe('live,live,denied')
     expect(tokens).toHaveLength(2)
 
     const kept = await bob.token([own])
@@ -126,7 +128,7 @@ describe.each(Object.entries(BACKENDS))('the token route of %s', (_name, backend
         .connect()
         .then(() => 'online', String)
     await expect.poll(outcome, { ...PATIENCE, interval: 1000 }).toContain('revoked')
-    await expect.poll(statuses, PATIENCE).toBe('denied,denied')
+    await expect.poll(statuses, PATIENCE).toBe('denied,denied,denied')
   })
 
   test('sends its own time with a recheck, and repeats one that a login page has answered', async () => {
