@@ -23,14 +23,18 @@ export const PATIENCE = { timeout: 60_000 }
 const answers = (url) =>
   expect.poll(async () => (await fetch(url)).status, PATIENCE).toBeLessThan(500)
 
-/** A program with children has to end them. */
-const stopSignal = (hasChildren) => (hasChildren ? 'SIGTERM' : 'SIGKILL')
+/** A program with children has to end them. Puma can hang after SIGTERM, so there is a deadline. */
+async function stop(child, hasChildren) {
+  const deadline = setTimeout(() => void child.kill('SIGKILL'), 20_000)
+  await child.kill(hasChildren ? 'SIGTERM' : 'SIGKILL')
+  clearTimeout(deadline)
+}
 
 /** Starts a program until the test ends, and prints its log if that fails. */
 function start(command, cwd, env, hasChildren = false) {
   const child = new Child(command, { cwd, env }, join(folderWith(), 'log'))
   let log = ''
-  onTestFinished(() => ((log = child.log), child.kill(stopSignal(hasChildren))))
+  onTestFinished(() => ((log = child.log), stop(child, hasChildren)))
   onTestFailed(() => console.log(command.join(' '), '\n', log.slice(-3000)))
   child.spawn()
   return child
@@ -147,7 +151,7 @@ export async function startStack(backend, options = {}) {
     /** Stops `respcast` or `web` during a function. */
     async without(name, meanwhile) {
       const child = { respcast, web }[name]
-      await child.kill(stopSignal(name === 'respcast' || backend.hasChildren))
+      await (name === 'respcast' ? child.kill('SIGTERM') : stop(child, backend.hasChildren))
       await meanwhile()
       child.spawn()
       await isReady()
