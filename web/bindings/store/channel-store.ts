@@ -418,8 +418,7 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
 
   #status(status: SubscriptionStatus): void {
     const paused = status === 'live' ? this.#reloads?.failure : undefined
-    const { onGap, reloadOnGap } = this.reaction
-    const keepsHole = reloadOnGap === false && !onGap
+    const keepsHole = this.reaction.reloadOnGap === false && !this.reaction.onGap
     const needsSnapshot = this.#recovery.needsSnapshot && !keepsHole
     const isBehind = status === 'live' && (this.#reloads?.isBehind || needsSnapshot)
     this.changeStatus(isBehind ? 'pending' : status, this.#subscription !== undefined)

@@ -262,7 +262,7 @@ test.each(Object.keys(WAYS))(
   'in a %s, reloads while offline do not end the repeats',
   async (way) => {
     const { client } = connected()
-    const onStale = vi.fn().mockRejectedValueOnce(new Error('offline'))
+    const onStale = vi.fn<() => Promise<void>>().mockRejectedValueOnce(new Error('offline'))
     const { state } = WAYS[way](client, { onStale })
     await pass(0)
     client.disconnect()
