@@ -30,8 +30,8 @@ export const MUTANTS: readonly (Edit & { readonly breaks: RegExp })[] = [
     name: 'onGap is not repeated if it brings no snapshot',
     breaks: /snapshot is live and wrong/,
     file: 'web/bindings/store/gap-reloads.ts',
-    search: 'this.#closed = deferred()\n    await',
-    replace: 'return\n    await',
+    search: 'if (!parts.recovery().needsSnapshot) return',
+    replace: 'return',
   },
   {
     name: 'no peer reports a crashed instance',

@@ -196,6 +196,7 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
     const recovers = reaction.onGap !== undefined || reaction.reloadOnGap === true
     const isSnapshot = (recovers || reaction.itemKey !== undefined) && isPosition(start.from)
     const isNew = isSnapshot && this.#snapshots.isNew(start.initial, this.state.value, isEcho)
+    if (!isEcho && start.initial !== this.#recovery.offered.initial) this.#reloads?.answered()
     this.#recovery.offer(start, isNew, isEcho)
     if (isNew && !(recovers && this.#recovery.hasHole)) this.#startOver(start)
     else this.#recover()

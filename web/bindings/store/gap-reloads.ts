@@ -1,12 +1,12 @@
 import { inTime } from '../../../shared/base/in-time.ts'
 import { deferred } from '../../client/deferred.ts'
 import { elapsedMs } from '../../client/elapsed.ts'
-import { Loads, type LoadsHost } from '../../client/subscription/loads.ts'
+import { Loads, TIMEOUT_MS, type LoadsHost } from '../../client/subscription/loads.ts'
 import type { Subscriber } from '../../client/subscription/subscriber.ts'
 import type { Gap, Pause } from '../../client/types.ts'
 import type { GapRecovery } from './gap-recovery.ts'
 
-/** `onGap` may return before its snapshot has been rendered, as `router.refresh()` does. */
+/** The time for a snapshot that has been fetched to be rendered, and to catch up. */
 const SNAPSHOT_WAIT_MS = 2000
 
 interface GapReloadsParts extends LoadsHost {
@@ -32,6 +32,7 @@ export class GapReloads {
   #isUnfinished = false
   /** It waits for the time that the server assigns. */
   #isWaiting = false
+  #answered = deferred()
   #closed = deferred()
 
   constructor(parts: GapReloadsParts) {
@@ -76,7 +77,14 @@ export class GapReloads {
   run(): void {
     if (!this.#isWaiting) return
     this.#isWaiting = false
+    // A call that still waits for its snapshot is for an earlier gap.
+    this.#closed.resolve()
     this.#loads.run()
+  }
+
+  /** The application has rendered other rows, which may be too old. */
+  answered(): void {
+    this.#answered.resolve()
   }
 
   /** A snapshot has replaced the value. */
@@ -99,7 +107,6 @@ export class GapReloads {
 
   async #load(): Promise<void> {
     const parts = this.#parts
-    const { clock } = parts.environment
     const isClosed = parts.recovery().hasSnapshot && !parts.recovery().needsSnapshot
     if (isClosed && this.#isReported && !this.#isUnfinished) return
     // Not earlier, or the answer to the previous call could close it.
@@ -107,15 +114,25 @@ export class GapReloads {
     parts.recover(this.#hasOutage)
     this.#isReported = this.#isUnfinished = true
     this.#hasOutage = false
+    this.#answered = deferred()
+    this.#closed = deferred()
+    const [answered, closed] = [this.#answered.promise, this.#closed.promise]
     const result = parts.onGap({ spanMs: Math.round(this.#nowMs - this.#sinceMs), ...this.#gap })
     await result
     this.#isUnfinished = false
     if (result instanceof Promise) parts.recovery().resolved()
     parts.recover(false)
     if (!parts.recovery().needsSnapshot) return
-    this.#closed = deferred()
-    await inTime(this.#closed.promise, undefined, (reject) =>
-      clock.after(SNAPSHOT_WAIT_MS, () => reject(new Error('No new snapshot has closed the gap'))),
+    // Without a promise, as with `router.refresh()`, only the snapshot shows that the fetch has ended.
+    if (!(result instanceof Promise))
+      await this.#waitForSnapshot(Promise.race([answered, closed]), TIMEOUT_MS - SNAPSHOT_WAIT_MS)
+    await this.#waitForSnapshot(closed, SNAPSHOT_WAIT_MS)
+  }
+
+  #waitForSnapshot(step: Promise<void>, limitMs: number): Promise<void> {
+    const { clock } = this.#parts.environment
+    return inTime(step, undefined, (reject) =>
+      clock.after(limitMs, () => reject(new Error('No new snapshot has closed the gap'))),
     )
   }
 

@@ -3,6 +3,7 @@ import { z } from 'zod'
 import { channelStore } from '../../../../../web/bindings/store/channel-store.ts'
 import type { ChannelOptions } from '../../../../../web/bindings/store/channel-store.ts'
 import { systemClock } from '../../../../../web/client/browser-environment.ts'
+import { TIMEOUT_MS } from '../../../../../web/client/subscription/loads.ts'
 import { TestServer } from '../../../../../web/testing/index.ts'
 import { memoryClient } from '../../../../support/client/memory-client.ts'
 import { settled } from '../../../../support/client/session-bed.ts'
@@ -15,7 +16,8 @@ type Options = ChannelOptions<string, string[]>
  * - load, offer: the backend takes a snapshot; the page gets the oldest one that is on its way.
  * - turn: the page's query changes to one whose only row is "x".
  * - inline: a rendering with a new position, and the first rows in a new array.
- * - wait: enough time for one repeat of `onGap`.
+ * - wait: enough time for one repeat of `onGap`, if it has been answered.
+ * - expire: the time limit of a load passes.
  * - stage: "z" is stored, and not published yet.
  */
 async function play(script: string, options: object = {}) {
@@ -49,6 +51,7 @@ async function play(script: string, options: object = {}) {
     load: () => loaded.push(load()),
     offer: () => store.offer(loaded.shift() ?? load()),
     wait: () => vi.advanceTimersByTimeAsync(4100),
+    expire: () => vi.advanceTimersByTimeAsync(TIMEOUT_MS),
     stage: () => rows.add('z'),
     turn: () => (rows.clear(), rows.add('x')),
     inline: () => store.offer({ from: server.position, initial: ['a'] }),
@@ -58,7 +61,7 @@ async function play(script: string, options: object = {}) {
   await settled()
   for (const group of script.split(' ')) {
     for (const word of group.split('+')) {
-      if (word === 'wait') await steps[word]()
+      if (word === 'wait' || word === 'expire') await steps[word]()
       else if (steps[word]) steps[word]()
       else word.split('').forEach(publish)
     }
@@ -89,8 +92,11 @@ const CASES: [name: string, script: string, value: string, gaps: number, paused?
     3,
     'LOADFAILED',
   ],
-  ['no answer', 'off bcde on f wait', 'af', 2, 'LOADFAILED'],
-  ['an answer to the repeat', 'off bcde on wait offer f wait wait', 'abcdef', 2],
+  ['an answer that is on its way', 'off bcde on f wait wait', 'af', 1],
+  ['a slow answer', 'off bcde on f wait wait offer g expire', 'abcdefg', 1],
+  ['no answer', 'off bcde on f expire', 'af', 2, 'LOADFAILED'],
+  ['an answer to the repeat', 'off bcde on expire offer f expire wait', 'abcdef', 2],
+  ['another gap while there is no answer', 'off bcde on off fghi on', 'a', 2],
   ['two gaps', 'off bcde on offer off fghi on offer j', 'abcdefghij', 2],
   [
     'two gaps before the first snapshot',
@@ -117,6 +123,13 @@ test.each(CASES)('%s: "%s" shows %s', async (_name, script, value, gaps, paused)
     const status = result.isWhole ? 'live' : 'pending'
     expect(result).toMatchObject({ value, gaps, paused, status })
   }
+})
+
+test('a promise that resolves without a new snapshot is a failed load', async () => {
+  const onGap = vi.fn(() => Promise.resolve())
+  const result = await play('off bcde on f wait', { onGap })
+  expect(result).toMatchObject({ value: 'af', status: 'pending', paused: 'LOADFAILED' })
+  expect(onGap).toHaveBeenCalledTimes(2)
 })
 
 test('the value changes in one step', async () => {
