@@ -57,16 +57,14 @@ const ISOLATED = [
   'test/unit/{backend,web/ai}/stream/*.test.ts',
   // It counts the long polls of the process.
   'test/unit/backend/answers/changes.test.ts',
-  // It replaces the timers of the process.
-  'test/unit/live-model.test.ts',
 ]
 
 /** The same in the integration tier. */
 const INTEGRATION_ISOLATED = [
   'test/property/stream.test.ts',
   'test/property/access/{app-defaults,sign-in,tabs}.test.ts',
-  // It replaces the timers of the process.
-  'test/property/client-model.test.ts',
+  // They replace the timers of the process.
+  'test/property/{client,live}-model.test.ts',
   // It fills the budget of the process.
   'test/integration/backend/channels/callback-budget.test.ts',
 ]
@@ -82,7 +80,8 @@ const ACCESS_PROMISES =
   'test/property/access/{busy-site,in-flight,promises,round-trips,scenarios}.test.ts'
 
 /** Once called, `embed` adopts every server of its process. */
-const EMBED = 'test/integration/{host/embedding/framework/embed,host/embedding/deploys,defaults}.test.ts'
+const EMBED =
+  'test/integration/{host/embedding/framework/embed,host/embedding/deploys,defaults}.test.ts'
 
 const FROM_TARBALLS = {
   globalSetup: [PREPARE, 'test/release/packages/pack.ts'],

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { play } from '../property/live-model/sequence.ts'
+import { play } from './live-model/sequence.ts'
 
 // The long form is `npm run chaos -- live`.
 test.each([1, 2, 3, 4, 5, 6, 7, 8, 17, 381, 835])(

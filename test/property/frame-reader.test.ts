@@ -2,7 +2,7 @@ import { createRequire } from 'node:module'
 import type { Writable } from 'node:stream'
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { FrameReader } from '../../../../server/net/transport/frame-reader.ts'
+import { FrameReader } from '../../server/net/transport/frame-reader.ts'
 
 /** The parser of ws, which its declarations leave out. */
 const { Receiver } = createRequire(import.meta.url)('ws') as {
