@@ -126,7 +126,7 @@ test.each(CASES)('%s: "%s" shows %s', async (_name, script, value, gaps, paused)
 })
 
 test('a promise that resolves without a new snapshot is a failed load', async () => {
-  const onGap = vi.fn(() => Promise.resolve())
+  const onGap = vi.fn<() => Promise<void>>(() => Promise.resolve())
   const result = await play('off bcde on f wait', { onGap })
   expect(result).toMatchObject({ value: 'af', status: 'pending', paused: 'LOADFAILED' })
   expect(onGap).toHaveBeenCalledTimes(2)
