@@ -22,6 +22,9 @@ const MOST_RUNNING = 2 * 32
 
 const BUSY_EVERY = 3
 
+/** The largest difference between two clocks, and the longest wait of a denied client for its next attempt. */
+const RETURN_SECONDS = 4 + 20
+
 /** The lifetime of tokens in the seeds with a full quota, the records until it is full, and the time for which a record is needed. */
 const [SHORT_SECONDS, ROOM, NEEDED_SECONDS] = [120, 16, 120 + 5 + 25]
 
@@ -30,10 +33,11 @@ const ago = (ms) => (Date.now() - (ms ?? 0)) / 1000
 /** @returns The violations, each beginning with its promise. */
 async function play(seed, plant) {
   const isBusy = seed % BUSY_EVERY === 0
+  const skewsMs = [[0], [0, -3000], [3000, 0], [-2000, 2000], [4000]][seed % 5]
   const world = new World({
     seed,
     plant,
-    skewsMs: [[0], [0, -3000], [3000, 0], [-2000, 2000], [4000]][seed % 5],
+    skewsMs,
     directives: {
       'ws-revocation': seed % 2 ? 'close' : 'unsubscribe',
     },
@@ -44,6 +48,8 @@ async function play(seed, plant) {
   const violations = new Set()
   /** When each membership was last rechecked. */
   const changedMs = new Map()
+  /** When each user was last signed out by the host whose clock is ahead. That also covers the other host's next tokens. */
+  const signedOutMs = new Map()
   /** When the last fault and the last loss of connections end. */
   const until = { fault: 0, cut: 0 }
   const pages = [...USERS, 'ann', 'eve'].map((user) => world.page(user))
@@ -68,6 +74,7 @@ async function play(seed, plant) {
   const removals = []
   let [isLowered, lastChangeMs] = [false, 0]
 
+  const SIGN_OUT = 1
   const callsOf = (host, user, name) => [
     (options) => host.recheck(user, options),
     (options) => host.signOut(user, options),
@@ -91,7 +98,10 @@ async function play(seed, plant) {
     if (!world.core || ago(changedMs.get(key)) < 25) return
     const isInvited = forbidden.has(key)
     const [atMs, commitMs] = [Date.now(), dice.pick([0, 300, 2000, 9900])]
-    if (!(await succeeds(callsOf(host, user, name)[isInvited ? 0 : dice.below(4)]()))) return
+    const kind = isInvited ? 0 : dice.below(4)
+    if (!(await succeeds(callsOf(host, user, name)[kind]()))) return
+    const isAhead = skewsMs[world.hosts.indexOf(host)] > Math.min(...skewsMs)
+    if (kind === SIGN_OUT && isAhead) signedOutMs.set(user, atMs)
     changedMs.set(key, (lastChangeMs = atMs))
     setTimeout(() => forbidden[isInvited ? 'delete' : 'add'](key), atMs + commitMs - Date.now())
   }
@@ -220,6 +230,9 @@ async function play(seed, plant) {
     for (const name of [...SHARED, ...OWN]) world.publish(name, Date.now())
     const isCalm = ago(until.fault) > 45 && ago(until.cut) > 10
     for (const { user, views, client } of pages) {
+      const { status, cause } = client.state
+      const isSignedOut = status === 'denied' && cause.name === 'revoked'
+      if (isSignedOut && ago(signedOutMs.get(user)) < RETURN_SECONDS) continue
       for (const [name, view] of views) {
         const key = `${user} ${name}`
         if (view.status === 'live') view.validMs = client.identity.expiresAtMs
