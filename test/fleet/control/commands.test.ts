@@ -189,11 +189,11 @@ describe('commands at one of three gateways', () => {
   })
 
   test('CLIENT KILL closes the clients of others, by user and by id', async () => {
-    const [a, , c] = fleet.gateways
-    const first = await listener(c, 'kim', 'news')
+    const [a, b] = fleet.gateways
+    const first = await listener(b, 'kim', 'news')
     expect(await askNode(a, 'CLIENT', 'KILL', 'USER', 'jwt:kim')).toBe(1)
     first.destroy()
-    const second = await listener(c, 'kim', 'news')
+    const second = await listener(b, 'kim', 'news')
     second.command('CLIENT', 'ID')
     const id = (await second.takeLine()).slice(1)
     expect(Number(id)).toBeGreaterThan(2 ** 40)

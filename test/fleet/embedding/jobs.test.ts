@@ -15,6 +15,8 @@ async function deployment(more = {}) {
   const directives = { upstream: `redis://127.0.0.1:${port}`, ...more }
   const redis = await callerAt({ port })
   await redis('CONFIG', 'SET', 'client-output-buffer-limit', 'pubsub 256mb 128mb 60')
+  // Without persistence, an instance that lives for 2 s prints a warning.
+  await redis('CONFIG', 'SET', 'save', '3600 1000000')
   /** Its shared users and revocations. */
   async function registers() {
     const [key] = await redis('KEYS', '*state')
