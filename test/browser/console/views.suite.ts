@@ -124,7 +124,7 @@ export function testViews(browser, serverOf) {
       ['publish', /^PUBLISH/, 'Publish', () => field('Name').fill('news')],
       ['channel?name=room:4', /^XDEL/, named(/^Delete message/)],
       ['channel?name=room:4', /^XTRIM/, 'Trim'],
-      ['channel?name=room:4', /^PUBLISH/, 'Publish'],
+      ['channel?name=room:4', /^PUBLISH/, 'Publish', () => console.button('Trim').waitFor()],
       ['channel?name=room:4', /^TOKEN REVOKE(?!.*DRYRUN)/, 'Close channel'],
       ['channel?name=room:4', /^TOKEN UNREVOKE/, named(/^Undo/)],
       ['subject?user=jwt:kit', /^CLIENT KILL/, 'Kill sessions'],
@@ -142,6 +142,8 @@ export function testViews(browser, serverOf) {
     for (const [address, command, button, prepare] of actions) {
       await console.goTo(address)
       await prepare?.()
+      // A panel that loads moves the buttons below it, maybe in the middle of a click.
+      await expect.poll(() => page.getByText('Loading ...').count()).toBe(0)
       const what = [address, command].join(' ')
       link.sent.length = 0
       // As slow as a person, so that the server has answered before the second click.
