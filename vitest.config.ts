@@ -57,6 +57,8 @@ const ISOLATED = [
   'test/unit/{backend,web/ai}/stream/*.test.ts',
   // It counts the long polls of the process.
   'test/unit/backend/answers/changes.test.ts',
+  // It loads the library anew, which takes Vite's module runner.
+  'test/unit/web/client/index.test.ts',
 ]
 
 /** The same in the integration tier. */
@@ -123,6 +125,8 @@ export default defineConfig({
       project('quick', ['unit'], {
         exclude: [...defaultExclude, ...ISOLATED],
         ...FROM_SOURCES,
+        // Node.js strips the types itself, which takes a third less time than Vite's module runner.
+        experimental: { viteModuleRunner: false, nodeLoader: false },
       }),
       project('quick:isolated', [], { include: ISOLATED, isolate: true, ...FROM_SOURCES }),
       project('quick:e2e', ['e2e'], CPU_BOUND),
