@@ -28,7 +28,7 @@ export const MUTANTS: readonly (Edit & { readonly breaks: RegExp })[] = [
   },
   {
     name: 'onGap is not repeated if it brings no snapshot',
-    breaks: /snapshot is live and wrong/,
+    breaks: /snapshot is pending/,
     file: 'web/bindings/store/gap-reloads.ts',
     search: 'if (!parts.recovery().needsSnapshot) return',
     replace: 'return',
