@@ -74,13 +74,12 @@ async function play(seed, plant) {
   const removals = []
   let [isLowered, lastChangeMs] = [false, 0]
 
-  const SIGN_OUT = 1
-  const callsOf = (host, user, name) => [
-    (options) => host.recheck(user, options),
-    (options) => host.signOut(user, options),
-    (options) => host.removeMember(name, user, options),
-    (options) => host.recheckChannel(name, options),
-  ]
+  const callsOf = (host, user, name) => ({
+    recheck: (options) => host.recheck(user, options),
+    signOut: (options) => host.signOut(user, options),
+    removeMember: (options) => host.removeMember(name, user, options),
+    recheckChannel: (options) => host.recheckChannel(name, options),
+  })
 
   /** @returns False if the quota is full, which it may be only with records that are needed. */
   async function succeeds(call) {
@@ -98,10 +97,11 @@ async function play(seed, plant) {
     if (!world.core || ago(changedMs.get(key)) < 25) return
     const isInvited = forbidden.has(key)
     const [atMs, commitMs] = [Date.now(), dice.pick([0, 300, 2000, 9900])]
-    const kind = isInvited ? 0 : dice.below(4)
-    if (!(await succeeds(callsOf(host, user, name)[kind]()))) return
+    const calls = callsOf(host, user, name)
+    const kind = isInvited ? 'recheck' : dice.pick(Object.keys(calls))
+    if (!(await succeeds(calls[kind]()))) return
     const isAhead = skewsMs[world.hosts.indexOf(host)] > Math.min(...skewsMs)
-    if (kind === SIGN_OUT && isAhead) signedOutMs.set(user, atMs)
+    if (kind === 'signOut' && isAhead) signedOutMs.set(user, atMs)
     changedMs.set(key, (lastChangeMs = atMs))
     setTimeout(() => forbidden[isInvited ? 'delete' : 'add'](key), atMs + commitMs - Date.now())
   }
@@ -133,7 +133,9 @@ async function play(seed, plant) {
     const mint = async () => (await finished(world.post(user, { channels: [name] }))).text
     const revoked = await mint()
     const beforeMs = Math.ceil(claimsOf(revoked).iat * 1000)
-    const call = dice.pick(callsOf(world.hosts[0], user, name)).bind(null, { beforeMs })
+    const call = dice
+      .pick(Object.values(callsOf(world.hosts[0], user, name)))
+      .bind(null, { beforeMs })
     if (await succeeds(call())) {
       changedMs.set(`${user} ${name}`, Date.now())
       removals.push({ user, name, call, atMs: Date.now(), revoked, provisional: await mint() })
