@@ -196,8 +196,7 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
     const recovers = reaction.onGap !== undefined || reaction.reloadOnGap === true
     const isSnapshot = (recovers || reaction.itemKey !== undefined) && isPosition(start.from)
     const isNew = isSnapshot && this.#snapshots.isNew(start.initial, this.state.value, isEcho)
-    if (!isEcho && start.initial !== this.#recovery.offered.initial) this.#reloads?.answered()
-    this.#recovery.offer(start, isNew, isEcho)
+    if (this.#recovery.offer(start, isNew, isEcho)) this.#reloads?.answered()
     if (isNew && !(recovers && this.#recovery.hasHole)) this.#startOver(start)
     else this.#recover()
   }

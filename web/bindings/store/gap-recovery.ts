@@ -58,11 +58,13 @@ export class GapRecovery<Value> {
   /**
    * @param hasOtherRows Two queries can share a position.
    * @param isEcho The store has caused this rendering, so a new object is no new snapshot.
+   * @returns Whether the application has rendered another object as its snapshot.
    */
-  offer(start: Start<Value>, hasOtherRows: boolean, isEcho: boolean): void {
+  offer(start: Start<Value>, hasOtherRows: boolean, isEcho: boolean): boolean {
     const isOther = !isEcho && start.initial !== this.offered.initial
     this.offered = start
     if (hasOtherRows || (isOther && this.#isAtEnd)) this.#used = undefined
+    return isOther
   }
 
   /** The promise of `onGap` has resolved. */
