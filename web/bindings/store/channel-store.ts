@@ -383,7 +383,6 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
     this.#subscription = undefined
     this.#endRetries()
     this.#dropSuccessor()
-    this.#reloads?.stop()
     this.#position = subscription?.position
     this.#loadedMs = subscription?.loadedMs
     // A start in the history is still valid if nothing was read from it.
@@ -417,6 +416,7 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
   }
 
   #status(status: SubscriptionStatus): void {
+    if (status === 'ended') this.#reloads?.stop()
     const paused = status === 'live' ? this.#reloads?.failure : undefined
     const keepsHole = this.reaction.reloadOnGap === false && !this.reaction.onGap
     const needsSnapshot = this.#recovery.needsSnapshot && !keepsHole

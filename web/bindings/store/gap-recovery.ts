@@ -58,13 +58,14 @@ export class GapRecovery<Value> {
   /**
    * @param hasOtherRows Two queries can share a position.
    * @param isEcho The store has caused this rendering, so a new object is no new snapshot.
-   * @returns Whether the application has rendered another object as its snapshot.
+   * @returns Whether the application has rendered another snapshot, which may be too old.
    */
   offer(start: Start<Value>, hasOtherRows: boolean, isEcho: boolean): boolean {
     const isOther = !isEcho && start.initial !== this.offered.initial
+    const hasMoved = start.from !== this.offered.from
     this.offered = start
     if (hasOtherRows || (isOther && this.#isAtEnd)) this.#used = undefined
-    return isOther
+    return isOther || hasMoved
   }
 
   /** The promise of `onGap` has resolved. */

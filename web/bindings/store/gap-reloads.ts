@@ -82,7 +82,7 @@ export class GapReloads {
     this.#loads.run()
   }
 
-  /** The application has rendered other rows, which may be too old. */
+  /** The application has rendered another snapshot, which may be too old. */
   answered(): void {
     this.#answered.resolve()
   }
@@ -98,6 +98,8 @@ export class GapReloads {
   /** An unfinished load continues after {@link resume}. */
   stop(): void {
     if (this.#loads.stop()) this.#isWaiting = true
+    // The wait for a snapshot would keep a Node.js process alive.
+    this.#closed.resolve()
   }
 
   #ask(): void {

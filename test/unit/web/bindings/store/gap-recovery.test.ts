@@ -16,6 +16,8 @@ type Options = ChannelOptions<string, string[]>
  * - load, offer: the backend takes a snapshot; the page gets the oldest one that is on its way.
  * - turn: the page's query changes to one whose only row is "x".
  * - inline: a rendering with a new position, and the first rows in a new array.
+ * - cached: as offer, from a cache that keeps the first rows. echo: as offer, in a rendering that the store has caused.
+ * - leave, close: the component unmounts; the client ends.
  * - wait: enough time for one repeat of `onGap`, if it has been answered.
  * - expire: the time limit of a load passes.
  * - stage: "z" is stored, and not published yet.
@@ -36,20 +38,25 @@ async function play(script: string, options: object = {}) {
   const onGap = vi.fn<() => void>()
   client.on('error', () => undefined)
   publish('a')
+  const first = load()
   const store = channelStore<string, string[]>(client, 'room', {
-    ...load(),
+    ...first,
     codec: 'text',
     reduce: (all, { data }) => [...all, data],
     onGap,
     ...options,
   })
   const shown: string[] = []
-  store.subscribe(() => shown.push(store.snapshot().value.join('')))
+  const leave = store.subscribe(() => shown.push(store.snapshot().value.join('')))
   const steps: Record<string, () => unknown> = {
     off: () => client.disconnect(),
     on: () => client.retry(),
     load: () => loaded.push(load()),
     offer: () => store.offer(loaded.shift() ?? load()),
+    cached: () => store.offer({ ...loaded.shift()!, initial: first.initial }),
+    echo: () => store.offer(loaded.shift()!, true),
+    leave,
+    close: () => client.close(),
     wait: () => vi.advanceTimersByTimeAsync(4100),
     expire: () => vi.advanceTimersByTimeAsync(TIMEOUT_MS),
     stage: () => rows.add('z'),
@@ -69,7 +76,7 @@ async function play(script: string, options: object = {}) {
   }
   const { status, loading, paused } = store.snapshot()
   expect(loading).toBe(false)
-  expect(server.subscribers('room')).toBe(1)
+  expect(server.subscribers('room')).toBe(/leave|close/.test(script) ? 0 : 1)
   const [value, gaps] = [shown.at(-1), onGap.mock.calls.length]
   return { value, gaps, shown, status, paused: paused?.code, isWhole: value === [...rows].join('') }
 }
@@ -82,6 +89,8 @@ const CASES: [name: string, script: string, value: string, gaps: number, paused?
   ['an older snapshot that the history continues', 'off bc load de on offer f', 'abcdef', 1],
   ['a snapshot that is too old', 'off b load cdef on g offer wait', 'abg', 2, 'LOADFAILED'],
   ['a good snapshot after that', 'off b load cdef on g offer wait offer wait', 'abcdefg', 2],
+  ['a too old one with cached rows', 'off b load cdef on cached wait offer', 'abcdef', 2],
+  ['a too old one in an echo', 'off b load cdef on echo wait offer', 'abcdef', 2],
   ['a snapshot that takes too long', 'off bcde on load fghi offer wait offer', 'abcdefghi', 2],
   ['a snapshot that lacks shown messages', 'b load c off defg on offer h', 'abch', 1],
   ['an unchanged position', 'load off bcde on f offer', 'af', 1],
@@ -130,6 +139,17 @@ test('a promise that resolves without a new snapshot is a failed load', async ()
   const result = await play('off bcde on f wait', { onGap })
   expect(result).toMatchObject({ value: 'af', status: 'pending', paused: 'LOADFAILED' })
   expect(onGap).toHaveBeenCalledTimes(2)
+})
+
+test.each([
+  ['has no answer', () => undefined],
+  ['has not resolved', () => new Promise(() => undefined)],
+  ['waits for its repeat', () => Promise.reject(new Error('down'))],
+])('an onGap that %s leaves no timer to keep a process alive', async (_name, onGap) => {
+  for (const end of ['close', 'leave wait close']) {
+    await play(`off bcde on f ${end}`, { onGap })
+    expect(vi.getTimerCount(), end).toBe(0)
+  }
 })
 
 test('the value changes in one step', async () => {
