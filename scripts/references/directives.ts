@@ -188,6 +188,7 @@ export function directiveData(): string {
     const rows = entries.map(([name, spec]) => [name, spec.default || '""', changeOf(spec)])
     return `[${JSON.stringify(reason)}, ${arrayOf(rows)}]`
   })
+  const repeated = DIRECTIVES.filter(({ type }) => type === 'lines').map(({ name }) => name)
   return `// Generated from server/foundation/config/tables by \`npm run references\`. Do not edit.
 
 type Row = readonly [name: string, type: string, initial: string, change: string, meaning: string]
@@ -201,6 +202,9 @@ export const RESTRICTING: readonly Row[] = ${described(DIRECTIVES.filter(({ clos
 
 /** The other directives without effect, by reason. */
 export const IGNORED: readonly Group[] = [${groups.join(', ')}]
+
+/** The directives whose value has a line for each time that a config file names them. */
+export const REPEATED: readonly string[] = ${JSON.stringify(repeated)}
 `
 }
 

@@ -1,12 +1,23 @@
 import type { Page } from 'playwright-core'
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import {
+  afterAll,
+  afterEach,
+  beforeAll,
+  beforeEach,
+  describe,
+  expect,
+  onTestFinished,
+  test,
+} from 'vitest'
 import { replaceParts } from '../support/core/replace-parts.ts'
+import { LineConnection } from '../support/wire/line-connection.ts'
 import type { RawClient } from '../support/wire/resp-client.ts'
 import type { TestGateway } from '../support/server.ts'
 import { SOME_LINKS, upstreamStatus } from '../support/upstream/upstream-state.ts'
 import { Bed } from './bed.ts'
 import { describeInChromium, resetPage } from './chromium.ts'
 import { ADMIN, ConsolePage, MEMBER } from './console-page.ts'
+import { screenshots } from './example.ts'
 
 describeInChromium('the console in Chromium', (browser) => {
   let bed: Bed
@@ -360,6 +371,33 @@ describeInChromium('the console in Chromium', (browser) => {
 
       await console.goTo('configuration?name=port')
       await console.page.getByText('Requires a restart').waitFor()
+    })
+
+    test('an edit of a repeated directive keeps its rules apart', async () => {
+      const logsIn = async (claims) => {
+        const connection = await LineConnection.open(server.port)
+        const token = await server.mint('ann', {}, { claims })
+        return (await connection.ask('AUTH', 'jwt', token)).join() === 'OK'
+      }
+      onTestFinished(() => bed.command('CONFIG', 'SET', 'jwt-require-claim', ''))
+      await bed.command('CONFIG', 'SET', 'jwt-require-claim', 'org acme beta\nplan pro')
+      await console.goTo('configuration?name=jwt-require-claim')
+      await console.page.getByTestId('directive-value').press('Control+End')
+      await console.page.keyboard.type(' team')
+      await screenshots(console.page, 'console-repeated-directive')
+      await console.button('Set').click()
+      await console.row('jwt-require-claim').getByText('org acme beta ↵ plan pro team').waitFor()
+      expect(await logsIn({ org: 'acme' })).toBe(false)
+      expect(await logsIn({ org: 'acme', plan: 'team' })).toBe(true)
+    })
+
+    test.each([
+      ['jwt-group-role', 'staff member', 'guests member'],
+      ['issuer', 'partner issuer https://partner.test', 'partner audience chat'],
+    ])('an empty %s takes several lines', async (name, ...lines) => {
+      await console.goTo(`configuration?name=${name}`)
+      await console.page.getByTestId('directive-value').pressSequentially(lines.join('\n'))
+      await console.waitFor('commands', `CONFIG SET ${name} "${lines.join(String.raw`\n`)}"`)
     })
 
     test('health shows what /readyz says, and INFO', async () => {

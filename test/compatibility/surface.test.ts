@@ -1,6 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
+import manifest from '../../package.json' with { type: 'json' }
 import { findDirective } from '../../server/foundation/config/directives.ts'
 import { folderWith } from '../support/folder.ts'
 import { ROOT } from '../support/process.ts'
@@ -56,6 +57,6 @@ describe('the current version keeps, of the previous release,', () => {
 })
 
 test.each(REMOVED)('the changelog of the current version names the removed %s', (name) => {
-  const [, newest] = readFileSync(join(ROOT, 'CHANGELOG.md'), 'utf8').split(/^## /m)
-  expect(newest).toContain(`\`${name}\``)
+  const releases = readFileSync(join(ROOT, 'CHANGELOG.md'), 'utf8').split(/^## /m)
+  expect(releases.find((text) => text.startsWith(`${manifest.version} `))).toContain(`\`${name}\``)
 })

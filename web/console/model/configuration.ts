@@ -108,6 +108,7 @@ export async function previewRewrite(session: Sender): Promise<Rewritten[]> {
   })
 }
 
+/** A value on one line, with a mark for each line break. */
 export function showValue(value: string): string {
-  return value === '' ? '(empty)' : value
+  return value === '' ? '(empty)' : value.replaceAll('\n', ' ↵ ')
 }

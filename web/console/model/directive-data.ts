@@ -426,3 +426,6 @@ export const IGNORED: readonly Group[] = [["Respcast stores no keys.", [
   ["upstream-share-memory","yes","kept"],
   ["upstream-reserve-memory","yes","kept"],
 ]]]
+
+/** The directives whose value has a line for each time that a config file names them. */
+export const REPEATED: readonly string[] = ["publish-hook","jwt-require-claim","jwt-group-role","issuer","user","rename-command","history","presence","include","loadmodule"]

@@ -1,4 +1,4 @@
-import { EFFECTIVE, IGNORED, RESTRICTING } from './directive-data.ts'
+import { EFFECTIVE, IGNORED, REPEATED, RESTRICTING } from './directive-data.ts'
 
 /** A directive as the manual describes it. */
 interface Directive {
@@ -44,4 +44,9 @@ export function isIgnored(name: string): boolean {
 export function isEditable(name: string): boolean {
   const change = DIRECTIVES.get(name)?.change
   return change === undefined || change === 'live' || change === 'kept'
+}
+
+/** Reports whether a value needs a field of several lines. A browser removes the line breaks from a field of one. */
+export function isMultiline(name: string, value: string): boolean {
+  return REPEATED.includes(name) || value.includes('\n')
 }

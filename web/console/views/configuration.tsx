@@ -16,7 +16,7 @@ import {
   showValue,
   type ConfigurationRow,
 } from '../model/configuration.ts'
-import { DIRECTIVES, isEditable, isIgnored } from '../model/directives.ts'
+import { DIRECTIVES, isEditable, isIgnored, isMultiline } from '../model/directives.ts'
 import { plural } from '../model/format.ts'
 import { announce, announceOutcome, confirm } from '../model/messages.ts'
 import { pairsOf, textOf } from '../model/reply.ts'
@@ -49,7 +49,7 @@ const COLUMNS: readonly Column<ConfigurationRow>[] = [
     value: (row) => row.value,
     cell: (row) => (
       <span title={row.value} class={row.change ? 'changed' : ''}>
-        {row.value === '' ? <span class="quiet">(empty)</span> : row.value}
+        <span class={row.value === '' ? 'quiet' : ''}>{showValue(row.value)}</span>
         {row.change && <small>default: {row.change.initial || '(empty)'}</small>}
       </span>
     ),
@@ -214,6 +214,16 @@ function DirectiveEditor(props: {
   const isOneOfSeveral = useIsOneOfSeveral()
   const editable = isEditable(name)
   const command: Command = ['CONFIG', 'SET', name, value]
+  const field = {
+    value,
+    readOnly: !editable,
+    autofocus: true,
+    autocomplete: 'off',
+    spellcheck: false,
+    'data-testid': 'directive-value',
+    onInput: (event: { readonly currentTarget: { readonly value: string } }) =>
+      setValue(event.currentTarget.value),
+  }
   const save = (): Promise<boolean> =>
     run(async () => {
       const warnings = await sendEdit(session, command)
@@ -230,20 +240,16 @@ function DirectiveEditor(props: {
           <p>
             {directive.meaning}{' '}
             <span class="quiet">
-              {directive.type}; default {directive.initial}
+              {directive.type}; default {showValue(directive.initial)}
             </span>
           </p>
         )}
         <Field label="Value" wide>
-          <input
-            value={value}
-            readOnly={!editable}
-            autofocus
-            autocomplete="off"
-            spellcheck={false}
-            data-testid="directive-value"
-            onInput={(event) => setValue(event.currentTarget.value)}
-          />
+          {isMultiline(name, props.row.value) ? (
+            <textarea rows={6} {...field} />
+          ) : (
+            <input {...field} />
+          )}
         </Field>
         {editable ? (
           <>
