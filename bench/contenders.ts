@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import type { KeyPair } from '../test/support/network/certificates.ts'
 import { freePort } from '../test/support/network/free-port.ts'
-import { allowFollowing } from './history/server.ts'
+import { allowFollowing } from './respcast-server.ts'
 import {
   isInstalled,
   NCHAN_MODULE,

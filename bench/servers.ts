@@ -153,12 +153,6 @@ export function startRedis(
   return start(name, program, args, port, 0, '--version', cpu)
 }
 
-/** Starts the program that only answers: what the runtime itself costs. */
-export function startBareNode(port: number): Promise<BenchServer> {
-  const args = [join(import.meta.dirname, 'bare-node.ts'), String(port)]
-  return start('bare node', process.execPath, args, port, 0, '--version')
-}
-
 /** Starts a minimal Pub/Sub server on `ws`, with the same Node.js options as Respcast. @param tls A port, a certificate and its key. */
 export function startPlainWs(port: number, tls: readonly string[] = []): Promise<BenchServer> {
   const args = [

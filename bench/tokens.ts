@@ -1,5 +1,4 @@
 /** The keys of the servers under load, and tokens for them. */
-import { randomUUID } from 'node:crypto'
 import { compact, hmac, makeKey, SECRET } from '../test/support/token/tokens.ts'
 
 export type Algorithm = 'HS256' | 'ES256'
@@ -31,10 +30,4 @@ export function benchToken(alg: Algorithm = 'HS256', claims: object = { sub: 'be
     { respcast, iss, aud: 'bench', ...claims, iat, exp: iat + 6 * 3600 },
     sign,
   )
-}
-
-/** Tokens that no server has seen, one a line, for `users` subjects in turn. */
-export function freshTokens(alg: Algorithm, count: number, users = count): string {
-  const claimsOf = (at: number): object => ({ sub: `user-${at % users}`, jti: randomUUID() })
-  return Array.from({ length: count }, (_, at) => `${benchToken(alg, claimsOf(at))}\n`).join('')
 }

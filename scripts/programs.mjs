@@ -60,9 +60,9 @@ export const PROGRAMS = {
       file: 'bench/latency/overload.ts',
     },
     {
-      name: 'throughput',
-      summary: 'closed-loop throughput, history and presence',
-      file: 'bench/run.ts',
+      name: 'memory',
+      summary: 'the memory of many channels with history, and of a large room',
+      file: 'bench/memory.ts',
     },
     {
       name: 'interfaces',
@@ -79,22 +79,6 @@ export const PROGRAMS = {
       summary: "round trips, a cursor's lag, and the upstream's cost per message",
       file: 'bench/network/run.ts',
       steps: ['server', 'client', 'bindings'],
-    },
-    {
-      name: 'answers',
-      summary: 'simultaneous AI answers and bans, behind nginx',
-      file: 'bench/backend/answers.ts',
-    },
-    {
-      name: 'workers',
-      summary: 'one gateway against two workers',
-      file: 'bench/latency/workers.ts',
-    },
-    { name: 'crowd', summary: '100,000 WebSockets on one process', file: 'bench/crowd.ts' },
-    {
-      name: 'compression',
-      summary: 'CPU time and wire bytes, with and without compression',
-      file: 'bench/compression/run.ts',
     },
     {
       name: 'volume',
@@ -128,18 +112,6 @@ export const PROGRAMS = {
   ],
   measure: [
     {
-      name: 'security',
-      summary: 'the cost of hostile input',
-      file: 'bench/measure/run.ts',
-      steps: [],
-      nodeFlags: ['--expose-gc'],
-    },
-    {
-      name: 'api',
-      summary: 'publishing and erasing through the backend API',
-      file: 'bench/measure/api.ts',
-    },
-    {
       name: 'churn',
       summary: 'memory after a million short-lived channels',
       file: 'bench/measure/churn.ts',
@@ -151,55 +123,16 @@ export const PROGRAMS = {
       steps: ['package', 'man', 'page', 'console'],
     },
     {
-      name: 'snapshot',
-      summary: 'saving and loading a full history',
-      file: 'bench/measure/snapshot.ts',
-      steps: ['server'],
-    },
-    {
       name: 'startup',
       summary: 'CPU time from start to ready',
       file: 'bench/measure/startup.ts',
       steps: ['server', 'bindings', 'page', 'console'],
     },
     {
-      name: 'upstream',
-      summary: 'gateway latency and recovery',
-      file: 'bench/measure/upstream.ts',
-    },
-    {
-      name: 'publishing',
-      summary: 'the publish hook, XPUBLISH and blocked reads',
-      file: 'bench/measure/publishing.ts',
-    },
-    {
-      name: 'streams',
-      summary: 'the first chunk, a late reader and 1,000 streams',
-      file: 'bench/measure/streams.ts',
-      steps: ['server', 'bindings'],
-    },
-    {
       name: 'channels',
       summary: 'opening declared channels, and a recheck',
       file: 'bench/measure/channels.ts',
       steps: ['server', 'client'],
-    },
-    {
-      name: 'control',
-      summary: 'shared users and revocations',
-      file: 'bench/measure/control.ts',
-    },
-    {
-      name: 'console',
-      summary: "the console's load and frame times",
-      file: 'bench/measure/console.ts',
-      steps: ['server', 'console'],
-    },
-    {
-      name: 'console-fleet',
-      summary: 'finding and disconnecting a user across three gateways',
-      file: 'bench/measure/console-fleet.ts',
-      steps: ['server', 'console'],
     },
   ],
   chaos: [

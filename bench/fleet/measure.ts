@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { freePort } from '../../test/support/network/free-port.ts'
 import { cpuSeconds } from '../../test/support/topologies/cpu-time.ts'
-import { memoryOf } from '../history/server.ts'
+import { memoryOf } from '../respcast-server.ts'
 import { connectGenerator, type Generator, type Trial } from '../latency/generator.ts'
 import { LOAD_CPU, SERVER_CPU, startRedis, type BenchServer } from '../servers.ts'
 import type { Setup } from './setups.ts'

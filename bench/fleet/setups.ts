@@ -3,7 +3,7 @@ import { freePort } from '../../test/support/network/free-port.ts'
 import { ROOT } from '../../test/support/process.ts'
 import { askNode, textOf, waitUntil } from '../../test/support/topologies/ask-node.ts'
 import type { Running } from '../contenders.ts'
-import { allowFollowing } from '../history/server.ts'
+import { allowFollowing } from '../respcast-server.ts'
 import { publishes, startRespcast, startSocketIo, type BenchServer } from '../servers.ts'
 import { benchToken } from '../tokens.ts'
 

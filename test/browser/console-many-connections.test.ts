@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Connection } from '../../server/net/transport/connection.ts'
-import { connectSessions } from '../../bench/sessions.ts'
+import { connectSessions } from '../support/core/socketless-sessions.ts'
 import { startServer } from '../support/server.ts'
 import { describeInChromium } from './chromium.ts'
 import { ADMIN, openConsole } from './console-page.ts'

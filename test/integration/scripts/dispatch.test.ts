@@ -15,7 +15,7 @@ function dispatch(...args: string[]): Promise<{ code: number | null; text: strin
 
 test.each([
   ['bench', 'latency'],
-  ['measure', 'security'],
+  ['measure', 'churn'],
   ['chaos', 'delivery'],
 ])('%s lists its programs, defaults to %s, and prints the help of each', async (script, first) => {
   const { code, text } = await dispatch(script, '--help')

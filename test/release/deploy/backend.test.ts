@@ -11,7 +11,6 @@ const start = () => deploy((stop) => open.onEnd(stop), [], 60_000)
 const all = (length, call) => Promise.all(Array.from({ length }, (_, at) => call(at)))
 const failuresIn = (responses) => responses.filter(({ status }) => status !== 200)
 
-/** `npm run bench -- answers` has 300. */
 test('40 answers stream to their pages while ten users are banned', async () => {
   const { whole, bans, errors, responses } = await streamAnswers(await start(), 40, 3)
   expect({ whole, errors, failures: failuresIn(responses) }).toEqual({

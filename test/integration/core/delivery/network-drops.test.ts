@@ -1,9 +1,9 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { runDrops } from '../../../../bench/history/drops.ts'
-import { CHANNEL, respcastProduct } from '../../../../bench/history/respcast-product.ts'
+import { runDrops } from '../../../support/drops/drops.ts'
+import { CHANNEL, respcastProduct } from '../../../support/drops/respcast-product.ts'
 import { startServer } from '../../../support/server.ts'
 
-/** A short form of `npm run bench -- throughput --only 'history: network drops'`. Each client drops at least once. */
+/** Each client drops at least once. */
 const PROFILE = {
   clients: 10,
   messagesPerSecond: 20,

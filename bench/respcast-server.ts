@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { freePort } from '../../test/support/network/free-port.ts'
-import { connectRaw } from '../../test/support/wire/resp-client.ts'
-import { startRespcast, type BenchServer } from '../servers.ts'
+import { freePort } from '../test/support/network/free-port.ts'
+import { connectRaw } from '../test/support/wire/resp-client.ts'
+import { startRespcast, type BenchServer } from './servers.ts'
 
-const ROOT = join(import.meta.dirname, '../..')
+const ROOT = join(import.meta.dirname, '..')
 
 /** Not in the shared configuration, which also has to start builds without this command. */
 export async function allowFollowing(server: BenchServer): Promise<void> {

@@ -1,9 +1,9 @@
 import { createHash, type Hash } from 'node:crypto'
 import { connect } from 'node:net'
 import { WebSocket } from 'ws'
-import { Dice } from '../../test/support/model/dice.ts'
-import { encodeCommand, push } from '../../test/support/wire/resp-client.ts'
-import { startServer, type TestGateway } from '../../test/support/server.ts'
+import { Dice } from '../model/dice.ts'
+import { encodeCommand, push } from './resp-client.ts'
+import { startServer, type TestGateway } from '../server.ts'
 
 /** Messages that are under way at once. */
 const BATCH = 200

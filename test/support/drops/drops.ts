@@ -1,6 +1,6 @@
 /** Publishes at a steady rate to clients whose connections drop, and checks what each of them receives. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { seededRandom } from '../../test/support/model/random.ts'
+import { seededRandom } from '../model/random.ts'
 import { FlakyLink } from './flaky-link.ts'
 
 /** The load and its outages. The same profile always gives the same schedule. */

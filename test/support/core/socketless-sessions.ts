@@ -1,10 +1,10 @@
 /** Token sessions without sockets, in the process of their server: more than a machine may have descriptors for. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Sink } from '../server/core/delivery/sink.ts'
-import type { Connection } from '../server/net/transport/connection.ts'
-import { connectWebSocket } from '../server/net/transport/reception.ts'
-import { encodeCommand, type RawClient } from '../test/support/wire/resp-client.ts'
-import type { TestGateway } from '../test/support/server.ts'
+import type { Sink } from '../../../server/core/delivery/sink.ts'
+import type { Connection } from '../../../server/net/transport/connection.ts'
+import { connectWebSocket } from '../../../server/net/transport/reception.ts'
+import { encodeCommand } from '../wire/resp-client.ts'
+import type { TestGateway } from '../server.ts'
 
 /** Sessions that log in at the same time. */
 const BATCH = 200
@@ -21,7 +21,7 @@ const nowhere: Sink = {
   resume: () => {},
 }
 
-export const nextTurn = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve))
+const nextTurn = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve))
 
 /** The token of a session, and the channels that it subscribes to. */
 export interface Visitor {
@@ -58,13 +58,4 @@ export async function connectSessions(
   // Nobody waited for the confirmations, so most are still queued.
   while (connections.at(-1)?.client.output.itemCount !== 0) await nextTurn()
   await sleep(1_000)
-}
-
-/** Time from sending a command to reading its one-line reply, in ms. */
-export async function reply(admin: RawClient, ...words: string[]): Promise<number> {
-  const startMs = performance.now()
-  admin.command(...words)
-  const line = await admin.takeUntil('\r\n')
-  if (line.startsWith('-')) throw new Error(line)
-  return performance.now() - startMs
 }

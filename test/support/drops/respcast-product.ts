@@ -1,8 +1,8 @@
 import { WebSocket } from 'ws'
-import { adaptWebSocket } from '../../web/client/connection/web-socket.ts'
-import { connect, type RespcastClient } from '../../web/client/index.ts'
-import { ENVIRONMENT } from '../../test/support/client/browser-client.ts'
-import { connectRaw } from '../../test/support/wire/resp-client.ts'
+import { adaptWebSocket } from '../../../web/client/connection/web-socket.ts'
+import { connect, type RespcastClient } from '../../../web/client/index.ts'
+import { ENVIRONMENT } from '../client/browser-client.ts'
+import { connectRaw } from '../wire/resp-client.ts'
 import type { Product } from './drops.ts'
 
 /** The channel of the drop scenario. The server needs a history rule for it, and tokens need permission to follow it. */
