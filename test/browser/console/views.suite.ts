@@ -1,15 +1,17 @@
-import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { ROOT } from '../../support/process.ts'
 import { operate } from './operator.ts'
 
-const NAMES = Array.from(
-  readFileSync(join(ROOT, 'web/console/app/views.tsx'), 'utf8').matchAll(/ name: '(\w+)'/g),
-  ([, name]) => name,
-)
 const QUERIES = { channel: '?name=room:9', subject: '?user=jwt:zoe' }
 const addressOf = (name) => name + (QUERIES[name] ?? '')
+
+/** The views of the navigation, and the pages of one item. */
+async function viewsOf(page): Promise<string[]> {
+  const listed = await page
+    .locator('nav a[href^="#/"]')
+    .evaluateAll((links) => links.map(({ hash }) => hash.slice(2)))
+  expect(listed).toContain('configuration')
+  return [...new Set(listed), ...Object.keys(QUERIES)]
+}
 
 /** The code of a reply or of a library, a browser's own words, or a value that was never formatted. */
 const INTERNAL =
@@ -49,7 +51,7 @@ export function testViews(browser, serverOf) {
       },
       channel: () => console.waitForPanel('Kept messages', 'No messages are kept'),
     }
-    for (const name of NAMES) {
+    for (const name of await viewsOf(page)) {
       const view = page.getByTestId(`view-${name}`)
       const [change, text] = changes[name] ?? []
       await console.goTo(addressOf(name))
@@ -175,12 +177,13 @@ export function testViews(browser, serverOf) {
   ])('no view shows an internal text to %s', async (_who, user, fail) => {
     const { console, page, link, field } = await open({ user })
     const messages = () => page.locator('.problem, [role=alert], [role=status]').allInnerTexts()
+    const names = await viewsOf(page)
     // The views' code is loaded while the server is up.
-    for (const name of NAMES) await console.goTo(addressOf(name))
+    for (const name of names) await console.goTo(addressOf(name))
     await page.route(/console\.json|readyz/, (route) => route.abort())
     await fail(link)
     const buttons = { publish: 'Publish', tail: 'Listen' }
-    for (const name of NAMES) {
+    for (const name of names) {
       await console.goTo(addressOf(name))
       if (name in buttons) {
         await field('Name').fill('secret')

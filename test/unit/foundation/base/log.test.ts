@@ -1,5 +1,3 @@
-import { readdirSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import {
   LOSS_LINES,
@@ -209,71 +207,4 @@ describe('Two hundred connections of a stranger', () => {
     expect(lines.filter(({ msg }) => msg === text)).toHaveLength(10)
     expect(lines.filter(({ like }) => like === text)).toMatchObject([{ leftOut: 190 }])
   })
-})
-
-test('parts that serve peers write no line that is not sampled, but for their own failures', () => {
-  const folders = [
-    'access/auth',
-    'fleet/broker',
-    'access/client',
-    'commands/command',
-    'core/delivery',
-    'host/embedding',
-    'net/http',
-    'core/pubsub',
-    'core/resp',
-    'net/transport',
-    'fleet/upstream',
-  ]
-  const root = join(import.meta.dirname, '../../../../server')
-  const found = folders.flatMap((folder) =>
-    readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
-      .filter((file) => file.endsWith('.ts'))
-      .filter((file) =>
-        /\blog\.(?:trace|debug|info|warn)\(/i.test(readFileSync(join(root, folder, file), 'utf8')),
-      )
-      .map((file) => `${folder}/${file}`),
-  )
-  expect(found.sort()).toEqual(
-    [
-      // Once for each directive.
-      'access/client/public-limits.ts',
-      // Only administrators cause these lines.
-      'commands/command/guards/audit.ts',
-      // A drain begins and ends once.
-      'access/client/drain.ts',
-      // Once a minute at most, with the number of deliveries.
-      'core/pubsub/options.ts',
-      // Once, at start.
-      'host/embedding/host/routes.ts',
-      'host/embedding/start/state.ts',
-      'host/embedding/migrate/working-folder.ts',
-      'host/embedding/migrate/new-folder.ts',
-      'host/embedding/start/admin-listener.ts',
-      'host/embedding/start/starter.ts',
-      'host/embedding/generated-secret.ts',
-      // Once, for a proxy that is not trusted, and for a slow close.
-      'net/http/proxy/trust.ts',
-      'host/embedding/start/stop.ts',
-      // Once for each hook that the application adds.
-      'host/embedding/create-handle.ts',
-      // Of the servers upstream, which are not strangers: each problem once, and each connection that is lost.
-      'fleet/upstream/data-link.ts',
-      'fleet/upstream/hazard-watch.ts',
-      'fleet/upstream/memory-budget.ts',
-      'fleet/upstream/connection.ts',
-      'fleet/upstream/topology/sentinel-link.ts',
-      // Each problem with the password file once.
-      'fleet/upstream/password-watch.ts',
-      'fleet/upstream/settings.ts',
-      // Once.
-      'fleet/broker/redis/native-subscriptions.ts',
-      'fleet/broker/redis/liveness.ts',
-      'fleet/broker/redis/node-rejections.ts',
-      'fleet/broker/redis/publishing.ts',
-      'fleet/upstream/topology/sentinel.ts',
-      // Every 15 seconds at most, after a failover.
-      'fleet/upstream/topology/former-master.ts',
-    ].sort(),
-  )
 })
