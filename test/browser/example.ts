@@ -5,7 +5,8 @@ import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { Browser, Page } from 'playwright-core'
-import { expect, onTestFinished, vi } from 'vitest'
+import { expect, inject, onTestFinished, vi } from 'vitest'
+import { COMPILE_CACHE } from '../support/compile-cache.ts'
 import { folderWith } from '../support/folder.ts'
 import { freePort } from '../support/network/free-port.ts'
 import { ROOT } from '../support/process.ts'
@@ -14,6 +15,7 @@ import { complaintsOf, DESKTOP, PHONE } from './chromium.ts'
 /** The folder of the examples. */
 export const EXAMPLES = join(ROOT, 'web/examples')
 const TSX = pathToFileURL(createRequire(import.meta.url).resolve('tsx')).href
+const BUILD_ONCE = new URL('build-once.mjs', import.meta.url).href
 /** The longest wait for an example, on a busy machine. */
 export const PATIENCE = { timeout: 40_000 }
 
@@ -27,13 +29,17 @@ export async function startExample(
 ) {
   const [port, respPort] = [Number(variables['PORT'] ?? (await freePort())), await freePort()]
   const script = join(folder, name, 'server.js')
-  const args = existsSync(script) ? [script] : ['--import', TSX, script.replace(/js$/, 'ts')]
-  const child = spawn(process.execPath, args, {
+  const main = existsSync(script) ? script : script.replace(/js$/, 'ts')
+  // Node.js strips no types in an installed package.
+  const imports = folder === EXAMPLES ? [BUILD_ONCE] : main === script ? [] : [TSX]
+  const child = spawn(process.execPath, [...imports.map((url) => `--import=${url}`), main], {
     cwd,
     env: {
       PORT: String(port),
       RESP_PORT: String(respPort),
       TMPDIR: folderWith({}, onEnd),
+      ...COMPILE_CACHE,
+      BUILT_PAGES: inject('builtPages'),
       ...variables,
     },
   })

@@ -2,6 +2,7 @@ import { spawn, type ChildProcess } from 'node:child_process'
 import { join } from 'node:path'
 import { vi } from 'vitest'
 import type { Opener } from './wire/opened.ts'
+import { COMPILE_CACHE } from './compile-cache.ts'
 import { folderWith } from './folder.ts'
 
 /** The folder of the repository. */
@@ -53,7 +54,7 @@ export function respcast(
   ]
   const child = spawn(program, words, {
     cwd: options.cwd ?? folderWith(),
-    env: { PATH: process.env['PATH'], ...options.env },
+    env: { PATH: process.env['PATH'], ...COMPILE_CACHE, ...options.env },
   })
   child.stdin.end(options.input ?? '')
   let [output, errors] = ['', '']

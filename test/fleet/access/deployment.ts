@@ -1,6 +1,7 @@
 import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished } from 'vitest'
+import { COMPILE_CACHE } from '../../support/compile-cache.ts'
 import { folderWith } from '../../support/folder.ts'
 import { freePort } from '../../support/network/free-port.ts'
 import { namedBlock, relocated } from '../../support/manual/named-blocks.ts'
@@ -106,7 +107,7 @@ export class Deployment {
       systemctl() { kill -HUP ${this.servers.map(({ run }) => run?.child.pid).join(' ')}; }
       chown() { :; }
       ${this.#relocated(runbook(this.#setup) + runbook('helpers') + commands)}`
-    const env = { PATH: process.env['PATH'], HOME: this.machine }
+    const env = { PATH: process.env['PATH'], HOME: this.machine, ...COMPILE_CACHE }
     const noStartupFiles = this.#shell === 'zsh' ? '--no-rcs' : '--norc'
     const shell = runProgram(this.#shell, [noStartupFiles, '-e', '-c', script], '', {
       cwd: this.folder,

@@ -1,5 +1,6 @@
 import { spawn, type ChildProcess, type SpawnOptions } from 'node:child_process'
 import { closeSync, openSync, readFileSync } from 'node:fs'
+import { COMPILE_CACHE } from '../compile-cache.ts'
 
 type ChildOptions = Pick<SpawnOptions, 'cwd' | 'env' | 'uid' | 'gid'>
 
@@ -47,7 +48,7 @@ export class Child {
     if (this.#child) throw new Error(`${this.command[0]} runs already`)
     const [program = '', ...args] = this.command
     const log = openSync(this.#logFile, 'a')
-    const env = { ...this.#options.env, ...moreEnv }
+    const env = { ...COMPILE_CACHE, ...this.#options.env, ...moreEnv }
     const child = spawn(program, args, { ...this.#options, env, stdio: ['ignore', log, log] })
     closeSync(log)
     living.add(child)
