@@ -5,6 +5,7 @@ import { defineChannels } from '../../server/backend/index.ts'
 import { listening } from '../support/application/backend-library.ts'
 import { startApplication } from '../support/application/declared.ts'
 import { ROOT } from '../support/process.ts'
+import { variants } from '../support/variants.ts'
 import { describeInChromium } from './chromium.ts'
 import { inPage, openWindow } from './client-page.ts'
 
@@ -115,6 +116,8 @@ describeInChromium('declared channels', (browser) => {
       ]
       const tabs = [await openTab(window, site, options), await openTab(window, site, options)]
       for (const tab of tabs) await enter(tab, 'a', 'b')
+      // A blocked WebSocket looks like an outage. Each tab would replace a token from before it at a random time, on a new stream.
+      for (const tab of tabs) await tab.evaluate('client.refreshToken()')
       await expect.poll(() => site.respcast.publish('room:a', '')).toBe(options.share ? 1 : 2)
       return { site, tabs }
     }
@@ -146,7 +149,7 @@ describeInChromium('declared channels', (browser) => {
       expect(site.decided.join('')).toBe('cdefgh')
     })
 
-    test.each(['close', 'unsubscribe'])(
+    test.each(variants(['close', 'unsubscribe']))(
       `recheckChannel denies only a channel that is not allowed, over ${name} with ws-revocation %s`,
       async (mode) => {
         const { site, tabs } = await twoTabs({ 'ws-revocation': mode })
