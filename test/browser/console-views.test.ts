@@ -5,6 +5,7 @@ import { LOCAL_STATUS, type BrokerStatus } from '../../server/fleet/broker/statu
 import { replaceParts } from '../support/core/replace-parts.ts'
 import { FakeControl, nodeRecord } from '../support/upstream/fake-control.ts'
 import { SOME_FIGURES, SOME_LINKS, upstreamStatus } from '../support/upstream/upstream-state.ts'
+import { RUNS_ALL_VARIANTS, variants } from '../support/variants.ts'
 import { Bed } from './bed.ts'
 import { describeInChromium, DESKTOP, PHONE } from './chromium.ts'
 import { ADMIN, MEMBER, openConsole, type ConsolePage } from './console-page.ts'
@@ -208,10 +209,12 @@ describeInChromium('views of the console in Chromium', (browser) => {
     await bed?.stop()
   })
 
-  describe.each([
-    { name: 'on a desktop, in light and dark', viewport: DESKTOP, checksDark: true },
-    { name: 'on a phone', viewport: PHONE, checksDark: false },
-  ])('$name', ({ viewport, checksDark }) => {
+  describe.each(
+    variants([
+      { name: 'on a desktop', viewport: DESKTOP, checksDark: RUNS_ALL_VARIANTS },
+      { name: 'on a phone', viewport: PHONE, checksDark: false },
+    ]),
+  )('$name', ({ viewport, checksDark }) => {
     let console: ConsolePage
 
     beforeAll(async () => {

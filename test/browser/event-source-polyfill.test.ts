@@ -3,16 +3,19 @@ import { createRequire } from 'node:module'
 import { expect, onTestFinished, test } from 'vitest'
 import { startServer } from '../support/server.ts'
 import { TcpProxy } from '../support/topologies/tcp-proxy.ts'
+import { variants } from '../support/variants.ts'
 import { describeInChromium } from './chromium.ts'
 
 const POLYFILL = createRequire(import.meta.url).resolve('event-source-polyfill')
 
 describeInChromium('event-source-polyfill', (browser) => {
-  test.each([
-    ['follow=room:7', 'lastEventId', []],
-    ['follow=room:7&last=50', 'lastEventId', ['old']],
-    ['follow=room:7&last=50', 'evs_last_event_id', ['old']],
-  ])('resumes %s with %s after its connection is cut', async (query, parameter, replayed) => {
+  test.each(
+    variants([
+      ['follow=room:7', 'lastEventId', []],
+      ['follow=room:7&last=50', 'lastEventId', ['old']],
+      ['follow=room:7&last=50', 'evs_last_event_id', ['old']],
+    ]),
+  )('resumes %s with %s after its connection is cut', async (query, parameter, replayed) => {
     const server = await startServer({ directives: { history: 'room:*' } })
     onTestFinished(() => server.stop())
     const proxy = await TcpProxy.start(server.httpPort)

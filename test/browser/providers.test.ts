@@ -2,6 +2,7 @@ import { fileURLToPath } from 'node:url'
 import type { BrowserContext, Page } from 'playwright-core'
 import { afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { TEXTS } from '../../web/bindings/store/error-text.ts'
+import { variants } from '../support/variants.ts'
 import { Bed } from './bed.ts'
 import { describeInChromium } from './chromium.ts'
 import { bundle, inPage, openWindow } from './client-page.ts'
@@ -334,12 +335,17 @@ describeInChromium('a provider that owns its client', (browser) => {
     await inPage(page, '[app.sockets.length, app.open()]').toEqual([1, 0])
   })
 
-  test.each([
-    [{}, 1],
-    [{ tokenInBand: true }, 1],
-    [{ share: 'tabs', tabsWorker: '/client/tabs-worker.js' }, 0],
-    [{ share: 'tabs', tabsWorker: '/client/tabs-worker.js', tokenInBand: true }, 0],
-  ])('with %j, a tab never sends as the user of another tab', async (options, sockets) => {
+  test.each(
+    variants(
+      [
+        [{}, 1],
+        [{ tokenInBand: true }, 1],
+        [{ share: 'tabs', tabsWorker: '/client/tabs-worker.js' }, 0],
+        [{ share: 'tabs', tabsWorker: '/client/tabs-worker.js', tokenInBand: true }, 0],
+      ],
+      (_, at) => at === 0 || at === 3,
+    ),
+  )('with %j, a tab never sends as the user of another tab', async (options, sockets) => {
     await signIn('ann', { options })
     await expectText('room ')
     expect(await page.evaluate('app.sockets.length')).toBe(sockets)

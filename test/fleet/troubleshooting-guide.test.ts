@@ -23,6 +23,7 @@ import { connectWebSocket, type WebSocketOptions } from '../support/wire/resp-cl
 import { endProgram, runProgram, type Running } from '../support/programs/run-program.ts'
 import { compact, hmac } from '../support/token/tokens.ts'
 import { TcpProxy } from '../support/topologies/tcp-proxy.ts'
+import { variants } from '../support/variants.ts'
 
 const open = opener()
 
@@ -888,12 +889,15 @@ describe('docs/guides/troubleshooting.md', () => {
     expect(ENTRIES.map(({ title }) => title)).toEqual(Object.keys(CAUSES))
   })
 
-  it.each(ENTRIES)('quotes the real output: $title', async ({ title, body, claims }) => {
-    expect(claims).toHaveLength(body.split(' shows ').length - 1)
-    await expectOutputs({ title, causes: CAUSES[title] ?? [], claims })
-  })
+  it.each(variants(ENTRIES, (_, at) => at % 5 === 0))(
+    'quotes the real output: $title',
+    async ({ title, body, claims }) => {
+      expect(claims).toHaveLength(body.split(' shows ').length - 1)
+      await expectOutputs({ title, causes: CAUSES[title] ?? [], claims })
+    },
+  )
 
-  it.each(SELF_EXPLANATORY)(
+  it.each(variants(SELF_EXPLANATORY, (_, at) => at % 5 === 0))(
     'needs no entry, because the output names the remedy: $title',
     async (problem) => {
       await expectOutputs(problem)

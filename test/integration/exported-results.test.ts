@@ -7,6 +7,7 @@ import { folderWith } from '../support/folder.ts'
 import { ROOT } from '../support/process.ts'
 import { run } from '../support/programs/packaged.ts'
 import { TSC } from '../support/programs/tsc.ts'
+import { variants } from '../support/variants.ts'
 
 const project = folderWith({}, afterAll)
 beforeAll(() => {
@@ -23,9 +24,12 @@ beforeAll(() => {
     cpSync(join(ROOT, path), join(installed, path), { recursive: true })
 })
 
-test.each(CASES)('the results of %s have declarations in %s', async (name, format) => {
-  await expect(emitDeclarations(project, TSC, name, format)).resolves.toBeUndefined()
-})
+test.each(variants(CASES, (_, at) => at % 4 === 0))(
+  'the results of %s have declarations in %s',
+  async (name, format) => {
+    await expect(emitDeclarations(project, TSC, name, format)).resolves.toBeUndefined()
+  },
+)
 
 const { exports } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
 const ENTRIES = Object.keys(exports)

@@ -8,6 +8,7 @@ import { CLIENTS } from '../support/client/fallback-client.ts'
 import { freePort } from '../support/network/free-port.ts'
 import { embedIn, hostApplication, serve, TOKEN } from '../support/application/host-application.ts'
 import { manualSource, watch } from '../support/client/streams.ts'
+import { variants } from '../support/variants.ts'
 
 function nodeRedis({ respUrl }) {
   const redis = createClient({ url: respUrl }).on('error', () => {})
@@ -36,7 +37,12 @@ export function streamSizes(startUpstream?: () => Promise<string>): void {
     ...TARGETS,
     ...(startUpstream && { upstream: ({ upstream }) => nodeRedis({ respUrl: upstream }) }),
   }
-  describe.each(Object.entries(targets))('through %s', (name, targetOf) => {
+  describe.each(
+    variants(
+      Object.entries(targets),
+      ([name]) => name === (startUpstream ? 'upstream' : 'respcast/backend'),
+    ),
+  )('through %s', (name, targetOf) => {
     test.each([
       ['3.2 MB', '4mb', [text(3.2e6)], 'end', 'end', 'done'],
       [

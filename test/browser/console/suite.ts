@@ -1,10 +1,12 @@
 import { afterAll, beforeAll } from 'vitest'
 import { describeInChromium } from '../chromium.ts'
+import { RUNS_ALL_VARIANTS } from '../../support/variants.ts'
 import { deploy } from './deployment.ts'
 import { testTasks } from './tasks.suite.ts'
 import { testViews } from './views.suite.ts'
 
-/** Runs the same tests of the console in one way to run the server. @param directivesOf Starts what the server needs. */
+/** Tests the console in one way to run the server. The gate runs all tests standalone, and elsewhere those that depend on the way.
+ * @param directivesOf Starts what the server needs. */
 export function describeConsole(kind, directivesOf = async (_onEnd) => ({})) {
   describeInChromium(`the console, ${kind}`, (browser) => {
     const ends = []
@@ -18,6 +20,6 @@ export function describeConsole(kind, directivesOf = async (_onEnd) => ({})) {
       for (const end of ends) await end()
     })
     testTasks(kind, browser, () => server)
-    testViews(browser, () => server)
+    if (kind === 'standalone' || RUNS_ALL_VARIANTS) testViews(browser, () => server)
   })
 }

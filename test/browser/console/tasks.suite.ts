@@ -4,6 +4,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { textOf } from '../../support/topologies/ask-node.ts'
 import { LineConnection } from '../../support/wire/line-connection.ts'
 import { connectRaw } from '../../support/wire/resp-client.ts'
+import { variant, variants } from '../../support/variants.ts'
 import { operate } from './operator.ts'
 
 /** The tasks of an operator, each checked against what the server does. */
@@ -13,6 +14,7 @@ export function testTasks(kind, browser, serverOf) {
     const connection = await LineConnection.open(serverOf().port)
     return (await connection.ask('AUTH', ...login)).join(' ') === 'OK'
   }
+  const testOnce = kind === 'standalone' ? test : variant
   const canWrite = ['standalone', 'one port'].includes(kind)
 
   test('each directive says what a restart makes of it, and the page follows the restart', async () => {
@@ -77,7 +79,7 @@ export function testTasks(kind, browser, serverOf) {
     }
   })
 
-  test('an edit never brings back a password that was rotated elsewhere', async () => {
+  testOnce('an edit never brings back a password that was rotated elsewhere', async () => {
     const { console, page, confirm, whyNot, look } = await open()
     const rotate = (word) => serverOf().ask('ACL', 'SETUSER', 'job', 'on', 'resetpass', `>${word}`)
     const [rules, save] = [page.getByTestId('rules'), page.getByTestId('save-user')]
@@ -101,42 +103,48 @@ export function testTasks(kind, browser, serverOf) {
     expect([await logsIn('job', 'first'), await logsIn('job', 'second')]).toEqual([false, true])
   })
 
-  test('an administrator cannot lock themselves out, but can change their password', async () => {
-    const { console, page, confirm, whyNot } = await open()
-    await console.goTo('users?name=admin')
-    expect(await whyNot(console.button('Delete'))).toContain('Log in as another administrator')
-    const rules = page.getByTestId('rules')
-    const before = await rules.inputValue()
-    for (const rule of [
-      'off',
-      'resetpass',
-      'nopass',
-      '<secret',
-      'resetpass >',
-      '-@admin',
-      '-acl|setuser',
-    ]) {
-      await rules.fill(`${before}\n${rule}`)
+  testOnce(
+    'an administrator cannot lock themselves out, but can change their password',
+    async () => {
+      const { console, page, confirm, whyNot } = await open()
+      await console.goTo('users?name=admin')
+      expect(await whyNot(console.button('Delete'))).toContain('Log in as another administrator')
+      const rules = page.getByTestId('rules')
+      const before = await rules.inputValue()
+      for (const rule of [
+        'off',
+        'resetpass',
+        'nopass',
+        '<secret',
+        'resetpass >',
+        '-@admin',
+        '-acl|setuser',
+      ]) {
+        await rules.fill(`${before}\n${rule}`)
+        await page.getByTestId('save-user').click()
+        await console.waitFor('problem', 'You cannot remove your own access')
+        await console.button('Discard changes').click()
+      }
+      await serverOf().ask('ACL', 'SETUSER', 'admin', '-respcast|check')
+      await page.reload()
+      await rules.fill(`${before}\n-@admin`)
       await page.getByTestId('save-user').click()
-      await console.waitFor('problem', 'You cannot remove your own access')
-      await console.button('Discard changes').click()
-    }
-    await serverOf().ask('ACL', 'SETUSER', 'admin', '-respcast|check')
-    await page.reload()
-    await rules.fill(`${before}\n-@admin`)
-    await page.getByTestId('save-user').click()
-    await console.waitFor('problem', 'you need the permission respcast|check')
-    await serverOf().ask('ACL', 'SETUSER', 'admin', '+@all')
-    await page.reload()
-    await page.getByLabel('New password').fill('other')
-    await page.getByTestId('save-user').click()
-    await confirm.click()
-    await console.waitFor('notice', 'admin saved')
-    expect([await logsIn('admin', 'secret'), await logsIn('admin', 'other')]).toEqual([false, true])
-    await serverOf().ask('ACL', 'SETUSER', 'admin', 'resetpass', '>secret')
-  })
+      await console.waitFor('problem', 'you need the permission respcast|check')
+      await serverOf().ask('ACL', 'SETUSER', 'admin', '+@all')
+      await page.reload()
+      await page.getByLabel('New password').fill('other')
+      await page.getByTestId('save-user').click()
+      await confirm.click()
+      await console.waitFor('notice', 'admin saved')
+      expect([await logsIn('admin', 'secret'), await logsIn('admin', 'other')]).toEqual([
+        false,
+        true,
+      ])
+      await serverOf().ask('ACL', 'SETUSER', 'admin', 'resetpass', '>secret')
+    },
+  )
 
-  test('a new user with a plain name can log in, or the editor says why not', async () => {
+  testOnce('a new user with a plain name can log in, or the editor says why not', async () => {
     const { console, page, confirm, field, look } = await open()
     await console.goTo('users?new')
     await field('Name').fill('reports')
@@ -151,20 +159,23 @@ export function testTasks(kind, browser, serverOf) {
     expect(await logsIn('reports', password)).toBe(true)
   })
 
-  test('a dialog stays open if a selection is dragged out of it, and closes at a click outside', async () => {
-    const { console, page } = await open()
-    await console.goTo('users?name=viewer')
-    await page.getByTestId('rules').hover()
-    await page.mouse.down()
-    await page.mouse.move(5, 5)
-    await page.mouse.up()
-    await page.getByTestId('rules').fill('on', { timeout: 5_000 })
-    expect(page.url()).toContain('name=viewer')
-    await page.mouse.click(5, 5)
-    await page.getByRole('dialog').waitFor({ state: 'detached' })
-  })
+  testOnce(
+    'a dialog stays open if a selection is dragged out of it, and closes at a click outside',
+    async () => {
+      const { console, page } = await open()
+      await console.goTo('users?name=viewer')
+      await page.getByTestId('rules').hover()
+      await page.mouse.down()
+      await page.mouse.move(5, 5)
+      await page.mouse.up()
+      await page.getByTestId('rules').fill('on', { timeout: 5_000 })
+      expect(page.url()).toContain('name=viewer')
+      await page.mouse.click(5, 5)
+      await page.getByRole('dialog').waitFor({ state: 'detached' })
+    },
+  )
 
-  test('the page of a user whose token expired during the session says so', async () => {
+  testOnce('the page of a user whose token expired during the session says so', async () => {
     const { console, look } = await open()
     await serverOf().join('brief', 'news', 3)
     await console.goTo('subject?user=jwt:brief')
@@ -187,31 +198,34 @@ export function testTasks(kind, browser, serverOf) {
     await server.ask('ACL', 'SETUSER', 'role:member', '&news')
   })
 
-  test('a shorter ban states the one that applies, and one Undo lifts all of them', async () => {
-    const { console, page, confirm, field, whyNot, look } = await open()
-    await serverOf().ask('TOKEN', 'REVOKE', 'SUB', 'eve', 'FROM', 'default', 'HARD', 'TTL', '600')
-    await console.goTo('subject?user=jwt:eve')
-    await console.button('Ban').click()
-    await field('Duration').selectOption('until undone')
-    await confirm.click()
-    await console.waitFor('notice', 'Banned: jwt:eve cannot connect until this is undone')
-    await console.button('Ban').click()
-    await field('Duration').selectOption('10 minutes')
-    await console.waitFor('task-effect', /Already in effect: .*until this is undone/)
-    expect(await whyNot(confirm)).toContain('would change nothing')
-    await look('ban')
-    await console.button('Cancel').click()
-    expect(await logsIn('jwt', await serverOf().mint('eve'))).toBe(false)
+  testOnce(
+    'a shorter ban states the one that applies, and one Undo lifts all of them',
+    async () => {
+      const { console, page, confirm, field, whyNot, look } = await open()
+      await serverOf().ask('TOKEN', 'REVOKE', 'SUB', 'eve', 'FROM', 'default', 'HARD', 'TTL', '600')
+      await console.goTo('subject?user=jwt:eve')
+      await console.button('Ban').click()
+      await field('Duration').selectOption('until undone')
+      await confirm.click()
+      await console.waitFor('notice', 'Banned: jwt:eve cannot connect until this is undone')
+      await console.button('Ban').click()
+      await field('Duration').selectOption('10 minutes')
+      await console.waitFor('task-effect', /Already in effect: .*until this is undone/)
+      expect(await whyNot(confirm)).toContain('would change nothing')
+      await look('ban')
+      await console.button('Cancel').click()
+      expect(await logsIn('jwt', await serverOf().mint('eve'))).toBe(false)
 
-    await page.getByRole('button', { name: /^Undo/ }).first().click()
-    await confirm.waitFor()
-    await look('undo')
-    await confirm.click()
-    await console.waitFor('notice', /Revocations .*, .* undone/)
-    expect(await logsIn('jwt', await serverOf().mint('eve'))).toBe(true)
-  })
+      await page.getByRole('button', { name: /^Undo/ }).first().click()
+      await confirm.waitFor()
+      await look('undo')
+      await confirm.click()
+      await console.waitFor('notice', /Revocations .*, .* undone/)
+      expect(await logsIn('jwt', await serverOf().mint('eve'))).toBe(true)
+    },
+  )
 
-  test('Undo lifts a wider ban only on request, and says that it still applies', async () => {
+  testOnce('Undo lifts a wider ban only on request, and says that it still applies', async () => {
     const { console, page, confirm } = await open()
     for (const options of ['PERSIST REASON fraud', 'FROM default TTL 600 REASON spam'])
       await serverOf().ask(...`TOKEN REVOKE SUB fay HARD ${options}`.split(' '))
@@ -223,7 +237,7 @@ export function testTasks(kind, browser, serverOf) {
     expect(await logsIn('jwt', await serverOf().mint('fay'))).toBe(false)
   })
 
-  test('a tail shows a truncated text as text', async () => {
+  testOnce('a tail shows a truncated text as text', async () => {
     const { console, field, look } = await open()
     await console.goTo('tail')
     await field('Name').fill('long')
@@ -235,7 +249,7 @@ export function testTasks(kind, browser, serverOf) {
     await look('tail')
   })
 
-  test('a search puts the user of that name first', async () => {
+  testOnce('a search puts the user of that name first', async () => {
     const { console, page, look } = await open()
     const byAddress = await connectRaw(serverOf().port)
     onTestFinished(() => byAddress.destroy())
@@ -251,51 +265,56 @@ export function testTasks(kind, browser, serverOf) {
     await look('search')
   })
 
-  test('a space after a channel name is noticed, and closing a channel lists its users', async () => {
-    const { console, page, confirm, look } = await open()
-    await serverOf().join('ann', 'room:7')
-    await console.goTo('channels')
-    await page.getByLabel('Open by name').fill('room:7 ')
-    await console.waitFor('space-warning', 'ends with a space')
-    await console.button('Open').click()
-    await page.getByRole('heading', { name: String.raw`room:7\x20` }).waitFor()
-    await look('space')
-    await page.getByTestId('space-warning').getByRole('link', { name: 'room:7' }).click()
-    await page.getByRole('heading', { name: 'room:7', exact: true }).waitFor()
-    await console.button('Close channel').click()
-    await console.waitFor('sample', 'jwt:ann')
-    await look('close')
-    await confirm.click()
-    await console.waitFor('notice', 'Closed: Token users cannot read or publish to room:7 until')
-    const [record] = await serverOf().ask('TOKEN', 'REVOCATIONS', 'KIND', 'channel')
-    expect(record.slice(4, 6).map(textOf)).toEqual(['target', 'room:7'])
-  })
-
-  // It has no meaning for the other workers, which go on serving.
-  test.each(kind === 'workers' ? ['stops'] : ['stops', 'hangs'])(
-    'a server that %s is not shown as serving',
-    async (fault) => {
-      const { console, page, look } = await open()
-      const server = serverOf()
-      const serving = page.getByRole('row').filter({ hasText: 'serving' })
-      await console.goTo('gateways')
-      await serving.first().waitFor()
-      if (fault === 'stops') await server.stop()
-      else server.run.child.kill('SIGSTOP')
-      try {
-        await console.waitFor('outage', fault === 'stops' ? 'not connected' : 'not responding')
-        expect(await serving.count()).toBe(0)
-        await page
-          .getByRole('row')
-          .filter({ hasText: /–.*unknown/ })
-          .first()
-          .waitFor()
-        await look(`gateways-${fault}`)
-      } finally {
-        if (fault === 'stops') await server.start()
-        else server.run.child.kill('SIGCONT')
-      }
-      await serving.first().waitFor()
+  testOnce(
+    'a space after a channel name is noticed, and closing a channel lists its users',
+    async () => {
+      const { console, page, confirm, look } = await open()
+      await serverOf().join('ann', 'room:7')
+      await console.goTo('channels')
+      await page.getByLabel('Open by name').fill('room:7 ')
+      await console.waitFor('space-warning', 'ends with a space')
+      await console.button('Open').click()
+      await page.getByRole('heading', { name: String.raw`room:7\x20` }).waitFor()
+      await look('space')
+      await page.getByTestId('space-warning').getByRole('link', { name: 'room:7' }).click()
+      await page.getByRole('heading', { name: 'room:7', exact: true }).waitFor()
+      await console.button('Close channel').click()
+      await console.waitFor('sample', 'jwt:ann')
+      await look('close')
+      await confirm.click()
+      await console.waitFor('notice', 'Closed: Token users cannot read or publish to room:7 until')
+      const [record] = await serverOf().ask('TOKEN', 'REVOCATIONS', 'KIND', 'channel')
+      expect(record.slice(4, 6).map(textOf)).toEqual(['target', 'room:7'])
     },
   )
+
+  // It has no meaning for the other workers, which go on serving.
+  test.each(
+    variants(
+      kind === 'workers' ? ['stops'] : ['stops', 'hangs'],
+      (fault) => fault === 'stops' || kind === 'standalone',
+    ),
+  )('a server that %s is not shown as serving', async (fault) => {
+    const { console, page, look } = await open()
+    const server = serverOf()
+    const serving = page.getByRole('row').filter({ hasText: 'serving' })
+    await console.goTo('gateways')
+    await serving.first().waitFor()
+    if (fault === 'stops') await server.stop()
+    else server.run.child.kill('SIGSTOP')
+    try {
+      await console.waitFor('outage', fault === 'stops' ? 'not connected' : 'not responding')
+      expect(await serving.count()).toBe(0)
+      await page
+        .getByRole('row')
+        .filter({ hasText: /–.*unknown/ })
+        .first()
+        .waitFor()
+      await look(`gateways-${fault}`)
+    } finally {
+      if (fault === 'stops') await server.start()
+      else server.run.child.kill('SIGCONT')
+    }
+    await serving.first().waitFor()
+  })
 }

@@ -1,11 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, test } from 'vitest'
 import { seededRandom } from '../../support/model/random.ts'
+import { RUNS_ALL_VARIANTS, variant, variants } from '../../support/variants.ts'
 import { describeInChromium } from '../chromium.ts'
 import { MAX_ROWS, RELOADS, startBoard } from './board.ts'
 import { gate } from './site.ts'
 
-const [FIRST, LAST] = (process.env['RESPCAST_FUZZ_SEEDS'] ?? '1..2').split('..').map(Number)
+const RANGE = process.env['RESPCAST_FUZZ_SEEDS'] ?? (RUNS_ALL_VARIANTS ? '1..2' : '1')
+const [FIRST, LAST] = RANGE.split('..').map(Number)
 const SEEDS = Array.from({ length: (LAST ?? FIRST) - FIRST + 1 }, (_, at) => FIRST + at)
 const SWAPS = ['innerHTML', 'outerHTML']
 
@@ -30,7 +32,7 @@ async function assertConverges(site) {
 
 describeInChromium('a page with <respcast-channel>', (browser) => {
   describe.each(Object.keys(RELOADS))('that reloads with %s', (way) => {
-    test.each(SWAPS)('falls silent with live rows in a live list, for %s', async (swap) => {
+    variant.each(SWAPS)('falls silent with live rows in a live list, for %s', async (swap) => {
       const layout = { isNested: true, listSwap: swap, rowSwap: swap }
       const site = await startBoard(browser(), way, layout)
       await site.open()
@@ -79,7 +81,7 @@ describeInChromium('a page with <respcast-channel>', (browser) => {
     })
   })
 
-  describe.each(['Turbo', 'its own fetch'])('that reloads with %s', (way) => {
+  describe.each(variants(['Turbo', 'its own fetch']))('that reloads with %s', (way) => {
     test('shows a change that the view has missed, while Turbo Drive previews its cache', async () => {
       const site = await startBoard(browser(), way, {})
       await site.open()

@@ -2,6 +2,7 @@ import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, test } from 'vitest'
 import { describeInChromium } from '../chromium.ts'
+import { variants } from '../../support/variants.ts'
 import { gate, pageWith, startSite } from './site.ts'
 
 const list = (rows) => `<ul>${rows.map((row) => `<li>${row}</li>`).join('')}</ul>`
@@ -53,12 +54,17 @@ describeInChromium('<respcast-channel> with htmx', (browser) => {
     },
   )
 
-  describe.each([
-    ['htmx-2', 'innerHTML'],
-    ['htmx-2', 'outerHTML'],
-    ['htmx-4', 'innerHTML'],
-    ['htmx-4', 'outerHTML'],
-  ])('%s and %s', (library, swap) => {
+  describe.each(
+    variants(
+      [
+        ['htmx-2', 'innerHTML'],
+        ['htmx-2', 'outerHTML'],
+        ['htmx-4', 'innerHTML'],
+        ['htmx-4', 'outerHTML'],
+      ],
+      ([library, swap]) => library === 'htmx-4' && swap === 'outerHTML',
+    ),
+  )('%s and %s', (library, swap) => {
     const element = (rows) => `<respcast-channel name="team:7" hx-get="/rows" hx-swap="${swap}"
       hx-trigger="respcast:stale, respcast:message">${list(rows)}</respcast-channel>`
     const fragment = swap === 'outerHTML' ? element : list

@@ -1,4 +1,10 @@
 /** @module-tag linux */
+import { variants } from '../../support/variants.ts'
 import { testTasks } from './tasks.suite.ts'
+import { TASKS } from './tasks.ts'
 
-testTasks('standalone')
+// operations.test.ts has the tasks with an operation.
+testTasks(
+  'standalone',
+  variants(TASKS, ({ operate }) => !operate),
+)

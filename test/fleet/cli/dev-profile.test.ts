@@ -7,6 +7,7 @@ import { commandHere, respcast } from '../../support/process.ts'
 import { Node } from '../../support/topologies/node.ts'
 import { LineConnection } from '../../support/wire/line-connection.ts'
 import { opener } from '../../support/wire/opened.ts'
+import { variants } from '../../support/variants.ts'
 
 const open = opener()
 const PASSWORD = '--up stream"#'
@@ -25,11 +26,13 @@ async function startGateway(cwd: string, upstream: string, ...flags: string[]) {
   return { port, publish }
 }
 
-test.each([
-  ['in the URL', `:${encodeURIComponent(PASSWORD)}@`, []],
-  ['in a file', '', ['--upstream-password-file', '../password']],
-  ['with workers', `:${encodeURIComponent(PASSWORD)}@`, ['--workers', '2']],
-])("a development gateway requires its upstream's password: %s", async (_how, login, flags) => {
+test.each(
+  variants([
+    ['in the URL', `:${encodeURIComponent(PASSWORD)}@`, []],
+    ['in a file', '', ['--upstream-password-file', '../password']],
+    ['with workers', `:${encodeURIComponent(PASSWORD)}@`, ['--workers', '2']],
+  ]),
+)("a development gateway requires its upstream's password: %s", async (_how, login, flags) => {
   const node = await Node.start()
   onTestFinished(() => node.stop())
   // Its open `default` user is in the namespace.

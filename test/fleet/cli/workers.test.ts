@@ -10,6 +10,7 @@ import { visitWithTls } from '../../support/wire/tls-session.ts'
 import { askNode, textOf, waitUntil } from '../../support/topologies/ask-node.ts'
 import { startStandalone, type Standalone } from '../../support/topologies/standalone.ts'
 import { pidBehind, tokenOf, WorkerGroup } from '../../support/programs/worker-group.ts'
+import { variant } from '../../support/variants.ts'
 
 let upstream: Standalone
 
@@ -93,7 +94,7 @@ describe('Workers', () => {
     expect(['pid', 'resp.sock'].filter((name) => existsSync(group.path(name)))).toEqual([])
   })
 
-  test('keep one ACL file, and do not mistake it for an edit after a restart', async () => {
+  variant('keep one ACL file, and do not mistake it for an edit after a restart', async () => {
     const group = await started()
     const file = (): string => readFileSync(group.path('users.acl'), 'utf8')
     const [first, second] = [await group.connect(0), await group.connect(1)]
@@ -190,7 +191,7 @@ describe('Workers', () => {
     expect([await resumptions(old), await resumptions(await visitWithTls(port))]).toEqual([0, 6])
   })
 
-  test('rotate a secret file on SIGHUP to the primary or to one of them', async () => {
+  variant('rotate a secret file on SIGHUP to the primary or to one of them', async () => {
     const group = await WorkerGroup.create(upstream.url)
     const secret = readFileSync(group.path('secret'))
     await group.start()
@@ -236,7 +237,7 @@ describe('Workers', () => {
     expect(await group.stop()).toBe(0)
   })
 
-  test('end on the second signal even if one is suspended, and leave tombstones', async () => {
+  variant('end on the second signal even if one is suspended, and leave tombstones', async () => {
     const group = await started('drain-grace-seconds 600')
     const pid = group.pidOf(1)
     group.run.child.kill('SIGTERM')
@@ -257,7 +258,7 @@ describe('Workers', () => {
     expect(textOf(stopped).match(/-[0-9a-f]{16}:/g)).toHaveLength(2)
   })
 
-  test('replace the registry entries of a killed server', async () => {
+  variant('replace the registry entries of a killed server', async () => {
     const group = await started('upstream-lease 3')
     const ids = async (): Promise<string[]> => {
       const words = await (await LineConnection.open(group.port)).ask('RESPCAST', 'NODES')

@@ -8,6 +8,7 @@ import { startStableCluster } from '../../support/topologies/cluster.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'
 import { startStandalone } from '../../support/topologies/standalone.ts'
 import type { Topology } from '../../support/topologies/topology.ts'
+import { variants } from '../../support/variants.ts'
 
 const open = opener()
 
@@ -16,7 +17,7 @@ const KINDS: readonly (readonly [string, () => Promise<Topology>])[] = [
   ['a cluster', startStableCluster],
 ]
 
-describe.each(KINDS)('PUBSUB of three gateways before %s', (_kind, startUpstream) => {
+describe.each(variants(KINDS))('PUBSUB of three gateways before %s', (_kind, startUpstream) => {
   let upstream: Topology
   const gateways: GatewayProcess[] = []
 

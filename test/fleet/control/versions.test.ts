@@ -3,6 +3,7 @@ import { RESPCAST_VERSION } from '../../../server/foundation/base/version.ts'
 import { itemsOf } from '../../../server/fleet/upstream/replies.ts'
 import { textOf } from '../../support/topologies/ask-node.ts'
 import { eventually, RealFleet } from '../../support/upstream/real-fleet.ts'
+import { variants } from '../../support/variants.ts'
 
 const [NODES, STATE] = ['{respcast:default}:nodes', '{respcast:default}:state']
 const [MAJOR, MINOR] = RESPCAST_VERSION.split('.').map(Number) as [number, number]
@@ -19,7 +20,7 @@ function register({ upstream }: RealFleet, version: string, leaseMs = 600_000) {
   return upstream.ask('HSET', NODES, '0123456789abcdef', line)
 }
 
-test.each(['0.1.0', `${MAJOR}.${MINOR + 2}.0`])(
+test.each(variants(['0.1.0', `${MAJOR}.${MINOR + 2}.0`]))(
   'a gateway neither serves nor writes until the lease of a peer of %s ends',
   async (version) => {
     const fleet = await RealFleet.start()

@@ -6,6 +6,7 @@ import { GRACEFUL, project, WAYS } from '../../support/application/embedding-pro
 import { freePort } from '../../support/network/free-port.ts'
 import { respcast } from '../../support/process.ts'
 import { callerAt } from '../../support/upstream/gateway-on.ts'
+import { variant, variants } from '../../support/variants.ts'
 
 const SECRET = { RESPCAST_JWT_SECRET: 'the-secret-of-all-instances-0123456789' }
 const PUBLISH = "await respcast.publish('room:1', 'job'); await respcast.close()"
@@ -28,7 +29,7 @@ async function deployment(more = {}) {
 
 const ready = (site) => expect.poll(() => site.call('publish', 'room:0', 0)).toBeNull()
 
-describe.each(WAYS)('with %s', (way) => {
+describe.each(variants(WAYS))('with %s', (way) => {
   test('a script carries no ban from staging to production, and reaches its pages', async () => {
     const [staging, production] = [await deployment(), await deployment()]
     const [checkout, server] = [project(way, onTestFinished), project(way, onTestFinished)]
@@ -69,7 +70,7 @@ describe.each(WAYS)('with %s', (way) => {
     expect(result).toMatchObject({ code: 0, printed: [true] })
   })
 
-  test('a job creates no namespace or file, and changes no user', async () => {
+  variant('a job creates no namespace or file, and changes no user', async () => {
     const { directives, redis, registers } = await deployment()
     const { job, files } = project(way, onTestFinished)
     const early = await job(PUBLISH, directives, SECRET)
@@ -117,7 +118,7 @@ describe.each(WAYS)('with %s', (way) => {
     expect(result).toMatchObject({ code: 0, printed: [['1', '2']] })
   })
 
-  test('a loop that begins long before the only instance listens gets no gap', async () => {
+  variant('a loop that begins long before the only instance listens gets no gap', async () => {
     const { directives } = await deployment()
     const { site } = project(way, onTestFinished)
     const first = await site(GRACEFUL, directives, SECRET)

@@ -3,13 +3,14 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { startDesk } from '../../support/application/two-instances.ts'
 import { freePort } from '../../support/network/free-port.ts'
 import { TcpProxy } from '../../support/topologies/tcp-proxy.ts'
+import { variant, variants } from '../../support/variants.ts'
 
 const LEASE_SECONDS = 5
 const directives = { 'upstream-lease': LEASE_SECONDS }
 const expectPages = (...pages) =>
   expect.poll(() => pages.map((page) => `${page.list.status} ${page.shown}`), { timeout: 110_000 })
 
-describe.each([true, false])('with history: %s', (history) => {
+describe.each(variants([true, false]))('with history: %s', (history) => {
   test('a crash between a commit and its publish and recheck leaves no page wrong', async () => {
     const { instances, open } = await startDesk(onTestFinished, { history, directives })
     const [a, b] = instances
@@ -35,7 +36,7 @@ describe.each([true, false])('with history: %s', (history) => {
   })
 })
 
-test('an orderly restart, and a script that is killed, cause no reload', async () => {
+variant('an orderly restart, and a script that is killed, cause no reload', async () => {
   const { instances, start, open } = await startDesk(onTestFinished, { directives })
   const [a, b] = instances
   const pages = [open('ann', a.port), open('bob', b.port)]

@@ -3,16 +3,19 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { upstreamForTest } from '../../compatibility/support/upstream.ts'
 import { workingFolder } from '../../support/application/attached.ts'
+import { variants } from '../../support/variants.ts'
 
 const newUpstream = async () => ({
   upstream: `redis://127.0.0.1:${(await upstreamForTest()).port}`,
   'upstream-rejoin-wait': 0,
 })
 
-test.each([
-  ['.respcast/embedded', {}],
-  ['.', { dir: '.' }],
-])('gateways of one upstream share %s', async (path, more) => {
+test.each(
+  variants([
+    ['.respcast/embedded', {}],
+    ['.', { dir: '.' }],
+  ]),
+)('gateways of one upstream share %s', async (path, more) => {
   const { folder, start } = workingFolder()
   const directives = { ...(await newUpstream()), ...more }
   const apps = await Promise.all([start(directives), start(directives)])

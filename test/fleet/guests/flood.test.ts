@@ -14,6 +14,7 @@ import { Node } from '../../support/topologies/node.ts'
 import { eventually } from '../../support/upstream/real-fleet.ts'
 import { opener } from '../../support/wire/opened.ts'
 import { connectWebSocket } from '../../support/wire/resp-client.ts'
+import { variant, variants } from '../../support/variants.ts'
 
 /** Small enough for every flood to fill Redis 7.0 too. */
 const MAXMEMORY = 22 * 1_048_576
@@ -120,7 +121,7 @@ async function flood({ connect }, userOf, [namesOf, ...rounds]) {
   return { pages, isRejected: replies.includes(NEARLY_FULL) }
 }
 
-test.each(Object.keys(FLOODS))(
+test.each(variants(Object.keys(FLOODS)))(
   'a flood of guests that %s affects neither the application nor a user',
   async (name) => {
     const site = await start()
@@ -147,7 +148,7 @@ test.each(Object.keys(FLOODS))(
   },
 )
 
-test('seven accounts cannot fill the upstream either', async () => {
+variant('seven accounts cannot fill the upstream either', async () => {
   const site = await start()
   const userOf = (page) => `user${page % 7}`
   const rounds = [(names) => names.flatMap((name) => [...subscribe([name]), ...states([name])])]

@@ -1,14 +1,17 @@
 import { expect, test } from 'vitest'
 import { LineConnection } from '../../support/wire/line-connection.ts'
 import { eventually, RealFleet, tokenOf } from '../../support/upstream/real-fleet.ts'
+import { variants } from '../../support/variants.ts'
 
 const ROOMS = { directives: { history: [['room:*']] } }
 
-test.each([
-  ['OOM', 'CONFIG SET maxmemory 1', 'CONFIG SET maxmemory 0'],
-  ['NOREPLICAS', 'CONFIG SET min-replicas-to-write 1', 'CONFIG SET min-replicas-to-write 0'],
-  ['NOPERM', 'ACL SETUSER default -lindex', 'ACL SETUSER default +lindex'],
-])('every gateway reports a pause, and recovers: %s', async (cause, fault, repair) => {
+test.each(
+  variants([
+    ['OOM', 'CONFIG SET maxmemory 1', 'CONFIG SET maxmemory 0'],
+    ['NOREPLICAS', 'CONFIG SET min-replicas-to-write 1', 'CONFIG SET min-replicas-to-write 0'],
+    ['NOPERM', 'ACL SETUSER default -lindex', 'ACL SETUSER default +lindex'],
+  ]),
+)('every gateway reports a pause, and recovers: %s', async (cause, fault, repair) => {
   const fleet = await RealFleet.start()
   const { upstream } = fleet
   const writer = await fleet.add('a', ROOMS)

@@ -3,6 +3,7 @@ import { churnUpstream } from '../../support/churn.ts'
 import { LineConnection } from '../../support/wire/line-connection.ts'
 import { eventually, RealFleet, tokenOf } from '../../support/upstream/real-fleet.ts'
 import { textOf } from '../../support/topologies/ask-node.ts'
+import { variant, variants } from '../../support/variants.ts'
 
 const MB = 1_048_576
 const DATA = '{respcast:default:data}:'
@@ -82,7 +83,7 @@ test('a running gateway follows a lowered maxmemory, and evicts by fair shares o
   expect(gateway.warnings(/evicting for history-max-memory/)).toHaveLength(1)
 })
 
-test.each([1, 40])(
+test.each(variants([1, 40]))(
   'a history of %i channels above a lowered limit stays, and a write evicts as much as it adds',
   async (channels) => {
     const fleet = await RealFleet.start()
@@ -147,7 +148,7 @@ test('a write of large messages evicts as much as it adds from small channels', 
   expect(peak).toBeLessThanOrEqual(4 * MB)
 })
 
-test('ids above a lowered limit stay until the upstream is nearly full', async () => {
+variant('ids above a lowered limit stay until the upstream is nearly full', async () => {
   const fleet = await RealFleet.start()
   const gateway = await fleet.add('a')
   const publishes = Array.from({ length: 6_000 }, (_, at) => `XPUBLISH ${at} news a`)
@@ -180,22 +181,26 @@ test('the public readiness is degraded as soon as the upstream is full, without 
   }
 })
 
-test('a gateway without rules removes the history and members that have expired', async () => {
-  const fleet = await RealFleet.start()
-  const { upstream } = fleet
-  const history = [
-    ['job:*', 'age', '5'],
-    ['room:*', 'age', '3600'],
-  ]
-  const old = await fleet.add('old', { directives: { history, presence: [['room:*']] } })
-  const page = await LineConnection.open(old.port, await tokenOf('ann'))
-  await page.follow('room:1')
-  await old.ask('PUBLISH job:1 a', 'PUBLISH room:1 a')
-  const keys = async () => (await upstream.ask('KEYS', `${DATA}*:[lrh]:*`)).map(textOf)
-  await eventually(keys).toHaveLength(4)
-  await old.crash()
-  const [holder] = await upstream.ask('ZRANGE', `${DATA}presence:holders`, '0', '0')
-  await upstream.ask('ZINCRBY', `${DATA}presence:holders`, '-600000', textOf(holder))
-  await fleet.add('new')
-  await expect.poll(keys, { timeout: 60_000 }).toEqual([`${DATA}history:l:room:1`])
-}, 120_000)
+variant(
+  'a gateway without rules removes the history and members that have expired',
+  async () => {
+    const fleet = await RealFleet.start()
+    const { upstream } = fleet
+    const history = [
+      ['job:*', 'age', '5'],
+      ['room:*', 'age', '3600'],
+    ]
+    const old = await fleet.add('old', { directives: { history, presence: [['room:*']] } })
+    const page = await LineConnection.open(old.port, await tokenOf('ann'))
+    await page.follow('room:1')
+    await old.ask('PUBLISH job:1 a', 'PUBLISH room:1 a')
+    const keys = async () => (await upstream.ask('KEYS', `${DATA}*:[lrh]:*`)).map(textOf)
+    await eventually(keys).toHaveLength(4)
+    await old.crash()
+    const [holder] = await upstream.ask('ZRANGE', `${DATA}presence:holders`, '0', '0')
+    await upstream.ask('ZINCRBY', `${DATA}presence:holders`, '-600000', textOf(holder))
+    await fleet.add('new')
+    await expect.poll(keys, { timeout: 60_000 }).toEqual([`${DATA}history:l:room:1`])
+  },
+  120_000,
+)

@@ -10,6 +10,7 @@ import { GatewayProcess } from '../../support/topologies/gateway.ts'
 import type { Node } from '../../support/topologies/node.ts'
 import { startStableTrio } from '../../support/topologies/sentinel.ts'
 import type { Topology } from '../../support/topologies/topology.ts'
+import { variant } from '../../support/variants.ts'
 
 const STATE = historyNames('default').state
 const SLOT = keySlot(STATE)
@@ -51,7 +52,7 @@ describe('history continues in a new epoch', () => {
     expect(await survives(trio, () => trio.failOver())).toEqual(['native', 'signed', 'after'])
   })
 
-  test('after a bus link to its master has broken', async () => {
+  variant('after a bus link to its master has broken', async () => {
     const cluster = await startStableCluster()
     onTestFinished(() => cluster.stop())
     const owner = await cluster.ownerOf(SLOT)

@@ -5,6 +5,7 @@ import { opener } from '../../support/wire/opened.ts'
 import { connectRaw } from '../../support/wire/resp-client.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'
 import { startStandalone } from '../../support/topologies/standalone.ts'
+import { variants } from '../../support/variants.ts'
 
 const open = opener()
 
@@ -32,7 +33,7 @@ async function connectTo({ port }: GatewayProcess) {
   return client
 }
 
-test.each(['before', 'after'])(
+test.each(variants(['before', 'after'], (_, at) => at === 1))(
   'with a gateway killed %s the calls took effect, a publish arrives once and a ban holds',
   async (moment) => {
     const [victim, survivor] = await twoGateways()

@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest'
 import { outboxChaos } from '../../chaos/outbox/outbox-chaos.ts'
 import { TOPOLOGIES } from '../../chaos/outbox/stage.ts'
+import { variants } from '../../support/variants.ts'
 
-test.each(TOPOLOGIES)(
+test.each(variants(TOPOLOGIES, (topology) => topology === 'gateways'))(
   'the outbox keeps its guarantees under faults: %s',
   async (topology) => {
     const { violations, counts } = await outboxChaos({ topology, writers: 4 })

@@ -4,22 +4,26 @@ import { usePostgres } from '../../support/outbox/bed.ts'
 import { TEST_SECRET } from '../../support/server.ts'
 import { startStandalone } from '../../support/topologies/standalone.ts'
 import { untilEnd } from '../../support/until-end.ts'
+import { variants } from '../../support/variants.ts'
 
 const newDatabase = usePostgres()
 
 const SECRET = { RESPCAST_JWT_SECRET: TEST_SECRET.toString() }
 
-test.each(WAYS)('%s relays before any page comes, and its process ends at a close', async (way) => {
-  const { url, query, drained } = await newDatabase()
-  await query("select respcast.publish('room:1', '1')")
-  const site = await project(way, onTestFinished).site(undefined, { outbox: url }, SECRET)
-  await drained()
-  const page = await site.page()
-  await query("select respcast.publish('room:1', '2')")
-  await expect.poll(() => page.seen).toEqual([2])
-  page.client.close()
-  expect(await site.stop()).toMatchObject({ code: 0, errors: '' })
-})
+test.each(variants(WAYS, (way) => way === 'plugin'))(
+  '%s relays before any page comes, and its process ends at a close',
+  async (way) => {
+    const { url, query, drained } = await newDatabase()
+    await query("select respcast.publish('room:1', '1')")
+    const site = await project(way, onTestFinished).site(undefined, { outbox: url }, SECRET)
+    await drained()
+    const page = await site.page()
+    await query("select respcast.publish('room:1', '2')")
+    await expect.poll(() => page.seen).toEqual([2])
+    page.client.close()
+    expect(await site.stop()).toMatchObject({ code: 0, errors: '' })
+  },
+)
 
 test('the application sees why it is not relayed', async () => {
   const { url } = await newDatabase()

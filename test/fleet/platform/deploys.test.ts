@@ -13,6 +13,7 @@ import { startPlatform } from '../../support/platform/platform.ts'
 import { ADMIN, VARIABLES } from '../../support/platform/variables.ts'
 import { commandHere, respcast } from '../../support/process.ts'
 import { eventually } from '../../support/upstream/real-fleet.ts'
+import { variant } from '../../support/variants.ts'
 
 const open = opener()
 const origin = VARIABLES.RESPCAST_ORIGINS
@@ -35,7 +36,7 @@ function page(url, backend, id) {
   return client
 }
 
-test(
+variant(
   'over five deploys, followers lose nothing, a ban holds, and changed variables apply',
   { tags: 'linux', timeout: 240_000 },
   async () => {

@@ -8,6 +8,7 @@ import { namedBlock } from '../../support/manual/named-blocks.ts'
 import { startPlatform } from '../../support/platform/platform.ts'
 import { ADMIN, VARIABLES } from '../../support/platform/variables.ts'
 import { eventually } from '../../support/upstream/real-fleet.ts'
+import { variant, variants } from '../../support/variants.ts'
 
 const ENV = {
   ...VARIABLES,
@@ -75,7 +76,7 @@ test('the health check, the console and a ban outlast an outage of a Redis witho
   expect([await listen(next, 'mallory'), await listen(next, 'ann')]).toEqual([401, 200])
 })
 
-test.each(['ACL SETUSER browsers off', 'ACL DELUSER browsers'])(
+test.each(variants(['ACL SETUSER browsers off', 'ACL DELUSER browsers']))(
   'after %s, a new instance is ready, and its console resumes logins',
   async (command) => {
     const platform = await startPlatform()
@@ -88,7 +89,7 @@ test.each(['ACL SETUSER browsers off', 'ACL DELUSER browsers'])(
   },
 )
 
-test('a rollback corrects the channels soon after the bad instance is killed', async () => {
+variant('a rollback corrects the channels soon after the bad instance is killed', async () => {
   const platform = await startPlatform()
   await platform.deploy(ENV)
   await platform.deploy({ ...ENV, RESPCAST_CHANNELS: 'rom:*' })

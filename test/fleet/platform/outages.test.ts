@@ -12,6 +12,7 @@ import { VARIABLES } from '../../support/platform/variables.ts'
 import { settled } from '../../support/application/rooms-application.ts'
 import { Node } from '../../support/topologies/node.ts'
 import { TcpProxy } from '../../support/topologies/tcp-proxy.ts'
+import { variants } from '../../support/variants.ts'
 
 const CHANNELS = { plain: 'user:all', history: 'room:1' }
 const KINDS = ['plain', 'history', 'presence']
@@ -162,7 +163,9 @@ async function startWorld(isStandalone = false, variables = {}) {
   return world
 }
 
-test.each(Object.keys(FAULTS))(
+test.each(
+  variants(Object.keys(FAULTS), (name) => /^Redis is down|^the gateway is killed/.test(name)),
+)(
   'statuses are true, pages end equal to the database, and a ban holds: %s',
   { timeout: 180_000 },
   async (name) => {

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { chaos, type ChaosOptions } from '../../chaos/chaos.ts'
 import { UPSTREAM } from '../../support/programs/programs.ts'
+import { variants } from '../../support/variants.ts'
 
 /** Promises of docs/reference/gateways.md, while something goes wrong. `npm run chaos` takes longer, and knows more faults. */
 const RUNS: readonly Pick<ChaosOptions, 'topology' | 'faults'>[] = [
@@ -10,7 +11,7 @@ const RUNS: readonly Pick<ChaosOptions, 'topology' | 'faults'>[] = [
 ]
 
 describe.concurrent('Clients of two gateways and of their upstream', () => {
-  test.each(RUNS)(
+  test.each(variants(RUNS))(
     'get every message once and in one order or are told of a gap: $topology, $faults',
     async ({ topology, faults }) => {
       const { violations, figures, rounds } = await chaos({

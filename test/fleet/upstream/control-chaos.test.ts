@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { controlChaos } from '../../chaos/control/control-chaos.ts'
 import { UPSTREAM } from '../../support/programs/programs.ts'
+import { variant } from '../../support/variants.ts'
 
 // `npm run chaos -- control` takes longer, and knows more faults.
 describe('Operators at two gateways', () => {
@@ -28,7 +29,7 @@ describe('Operators at two gateways', () => {
     expect(figures.finals).toBe(3)
   }, 300_000)
 
-  test.each(['wipe-disk-emptied', 'edit-acl-emptied', 'skew-clocks-emptied'] as const)(
+  variant.each(['wipe-disk-emptied', 'edit-acl-emptied', 'skew-clocks-emptied'] as const)(
     'keep every acknowledged change across restarts on an emptied upstream: %s',
     async (fault) => {
       const { violations, figures, history } = await controlChaos({

@@ -2,6 +2,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { textOf } from '../../support/topologies/ask-node.ts'
 import { startCluster } from '../../support/topologies/cluster.ts'
 import { eventually, RealFleet, tokenOf, type Member } from '../../support/upstream/real-fleet.ts'
+import { variants } from '../../support/variants.ts'
 
 const REJECTED = /already serves another deployment .*another Redis server.*upstream-namespace/
 
@@ -21,11 +22,13 @@ async function expectRejected(gateway: Member): Promise<void> {
     expect(await gateway.ask(command)).toMatch(/^-TRYAGAIN/)
 }
 
-test.each([
-  [0, 1, 'yes'],
-  [1, 0, 'yes'],
-  [2, 0, 'no'],
-])(
+test.each(
+  variants([
+    [0, 1, 'yes'],
+    [1, 0, 'yes'],
+    [2, 0, 'no'],
+  ]),
+)(
   'beside a deployment on database %i, one on %i serves nobody and writes nothing (SELECT: %s)',
   async (first, second, maySelect) => {
     const fleet = await RealFleet.start()

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { faultsOf, rollingRestart } from '../../chaos/restart/rolling-restart.ts'
+import { variant } from '../../support/variants.ts'
 
 /** `npm run chaos -- rolling-restart` has 5,000 WebSockets and 2,000 messages a second. */
 const OPTIONS = {
@@ -12,11 +13,15 @@ const OPTIONS = {
   restSeconds: 1,
 }
 
-test('Three gateways are restarted one after another, and each client returns at its first attempt, knows its gaps, and finds an even load', async () => {
-  const report = await rollingRestart(OPTIONS)
-  expect(faultsOf(report, OPTIONS)).toEqual([])
-  expect(report.received).toBeGreaterThan(report.published)
-}, 180_000)
+variant(
+  'Three gateways are restarted one after another, and each client returns at its first attempt, knows its gaps, and finds an even load',
+  async () => {
+    const report = await rollingRestart(OPTIONS)
+    expect(faultsOf(report, OPTIONS)).toEqual([])
+    expect(report.received).toBeGreaterThan(report.published)
+  },
+  180_000,
+)
 
 test('With history, clients that resume get every message once in a rolling restart, and no gap', async () => {
   const options = {

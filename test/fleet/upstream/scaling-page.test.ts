@@ -16,6 +16,7 @@ import { startStableCluster, type Cluster } from '../../support/topologies/clust
 import { Node } from '../../support/topologies/node.ts'
 import { startStableTrio } from '../../support/topologies/sentinel.ts'
 import { addedRules, gatewayRules } from '../../support/upstream/upstream-user.ts'
+import { variant } from '../../support/variants.ts'
 
 const PAGE = readFileSync(join(ROOT, 'docs/operate/scaling.md'), 'utf8')
 const PASSWORD = 'long-and-random'
@@ -292,51 +293,56 @@ describe('The ACL user that respcast upstream-user prints', () => {
     }
   })
 
-  test('of a cluster works during an unfinished slot migration, and denied commands are named', async () => {
-    const cluster = await startStableCluster()
-    onTestFinished(() => cluster.stop())
-    const directives = [
-      ...(await userOn(cluster.nodes, CLUSTER_RULES)),
-      '--upstream-namespace',
-      'moving',
-    ]
-    const gateway = await GatewayProcess.start({ upstream: cluster.url, directives })
-    onTestFinished(() => gateway.stop())
-    const admin = await client(gateway)
-    await admin.assertReply(['ACL', 'SETUSER', 'role:before', '&a'], '+OK\r\n')
-    const target = await migrateHalfway(cluster, 'moving')
+  variant(
+    'of a cluster works during an unfinished slot migration, and denied commands are named',
+    async () => {
+      const cluster = await startStableCluster()
+      onTestFinished(() => cluster.stop())
+      const directives = [
+        ...(await userOn(cluster.nodes, CLUSTER_RULES)),
+        '--upstream-namespace',
+        'moving',
+      ]
+      const gateway = await GatewayProcess.start({ upstream: cluster.url, directives })
+      onTestFinished(() => gateway.stop())
+      const admin = await client(gateway)
+      await admin.assertReply(['ACL', 'SETUSER', 'role:before', '&a'], '+OK\r\n')
+      const target = await migrateHalfway(cluster, 'moving')
 
-    // The importing node has no subscribers yet, so the change may arrive after the wait for confirmations.
-    admin.command('ACL', 'SETUSER', 'role:during', '&a')
-    expect(await admin.takeLine()).toMatch(/^\+OK|^-NOREPLICAS committed (and|but not yet) applied/)
-    await waitUntil('the role is applied', async () => {
-      admin.command('ACL', 'DRYRUN', 'role:during', 'AUTH', 'x')
-      return (await admin.takeLine()) === '+OK'
-    })
-    await waitUntil('the lease was renewed at the importing node', async () => {
-      const stats = textOf(await target.ask('INFO', 'commandstats'))
-      return Number(/cmdstat_evalsha:calls=(\d+)/.exec(stats)?.[1]) >= 6
-    })
-    admin.command('INFO', 'control')
-    expect(await admin.takeBulk()).toContain('control_fences:0\r\n')
-    await useAll(gateway)
-    expect((await gateway.readiness()).isReady).toBe(true)
-    for (const node of cluster.nodes) expect(refusals(await node.ask('ACL', 'LOG'))).toEqual([])
-
-    for (const [command, nodes] of [
-      ['asking', [target]],
-      ['cluster|info', cluster.nodes],
-      ['cluster|slots', cluster.nodes],
-    ] as const) {
-      for (const node of nodes) await node.ask('ACL', 'SETUSER', 'gateways', `-${command}`)
-      await waitUntil(`the log and /readyz name ${command}`, async () => {
-        const { body } = await gateway.readiness()
-        return [body, gateway.log].every((text) => text.includes(`'${command}' command`))
+      // The importing node has no subscribers yet, so the change may arrive after the wait for confirmations.
+      admin.command('ACL', 'SETUSER', 'role:during', '&a')
+      expect(await admin.takeLine()).toMatch(
+        /^\+OK|^-NOREPLICAS committed (and|but not yet) applied/,
+      )
+      await waitUntil('the role is applied', async () => {
+        admin.command('ACL', 'DRYRUN', 'role:during', 'AUTH', 'x')
+        return (await admin.takeLine()) === '+OK'
       })
-      for (const node of nodes) await node.ask('ACL', 'SETUSER', 'gateways', `+${command}`)
-      await waitUntil('the gateway is ready', async () => (await gateway.readiness()).isReady)
-    }
-  })
+      await waitUntil('the lease was renewed at the importing node', async () => {
+        const stats = textOf(await target.ask('INFO', 'commandstats'))
+        return Number(/cmdstat_evalsha:calls=(\d+)/.exec(stats)?.[1]) >= 6
+      })
+      admin.command('INFO', 'control')
+      expect(await admin.takeBulk()).toContain('control_fences:0\r\n')
+      await useAll(gateway)
+      expect((await gateway.readiness()).isReady).toBe(true)
+      for (const node of cluster.nodes) expect(refusals(await node.ask('ACL', 'LOG'))).toEqual([])
+
+      for (const [command, nodes] of [
+        ['asking', [target]],
+        ['cluster|info', cluster.nodes],
+        ['cluster|slots', cluster.nodes],
+      ] as const) {
+        for (const node of nodes) await node.ask('ACL', 'SETUSER', 'gateways', `-${command}`)
+        await waitUntil(`the log and /readyz name ${command}`, async () => {
+          const { body } = await gateway.readiness()
+          return [body, gateway.log].every((text) => text.includes(`'${command}' command`))
+        })
+        for (const node of nodes) await node.ask('ACL', 'SETUSER', 'gateways', `+${command}`)
+        await waitUntil('the gateway is ready', async () => (await gateway.readiness()).isReady)
+      }
+    },
+  )
 
   test('of sentinels may ask for the master, and hear of another', async () => {
     const trio = await startStableTrio()

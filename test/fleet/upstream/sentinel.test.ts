@@ -6,6 +6,7 @@ import { textOf, waitUntil } from '../../support/topologies/ask-node.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'
 import type { Node } from '../../support/topologies/node.ts'
 import { startStableTrio, type SentinelTrio } from '../../support/topologies/sentinel.ts'
+import { variant } from '../../support/variants.ts'
 
 const open = opener()
 
@@ -111,19 +112,22 @@ describe('two gateways behind sentinels', () => {
     await isLeft(before)
   })
 
-  test('do not return to a master that was thought dead, and comes back as a replica', async () => {
-    const before = await trio.master()
-    const played = await play()
-    before.pause()
-    await trio.replace(before)
-    await allAre('ready')
-    before.resume()
-    await isLeft(before)
-    await isDemoted(before)
-    await isLeft(before)
-    await played.end()
-    expect(played.areAllToldOfGaps).toBe(true)
-  })
+  variant(
+    'do not return to a master that was thought dead, and comes back as a replica',
+    async () => {
+      const before = await trio.master()
+      const played = await play()
+      before.pause()
+      await trio.replace(before)
+      await allAre('ready')
+      before.resume()
+      await isLeft(before)
+      await isDemoted(before)
+      await isLeft(before)
+      await played.end()
+      expect(played.areAllToldOfGaps).toBe(true)
+    },
+  )
 
   test('are not ready without a majority of the sentinels, say so, and come back with it', async () => {
     const played = await play()

@@ -9,6 +9,7 @@ import { VARIABLES } from '../../support/platform/variables.ts'
 import { eventually } from '../../support/upstream/real-fleet.ts'
 import { startSharedRedis } from '../../support/upstream/shared-redis.ts'
 import { connectWebSocket } from '../../support/wire/resp-client.ts'
+import { variants } from '../../support/variants.ts'
 
 const MB = 1_048_576
 const NO_LOSS = { failedWrites: 0, evictedKeys: 0 }
@@ -93,7 +94,13 @@ const CASES = Object.keys(SERVERS).flatMap((server) =>
   ),
 )
 
-test.each(CASES)(
+test.each(
+  variants(
+    CASES,
+    ([server, policy, percent]) =>
+      server === 'attach' && policy === 'volatile-lru' && percent === 85,
+  ),
+)(
   'with %s and %s, an application at %i percent loses nothing to guests, history and ids',
   async (server, policy, percent) => {
     const redis = await startSharedRedis(onTestFinished, 16 * MB, policy)

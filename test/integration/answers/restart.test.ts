@@ -1,12 +1,18 @@
 import { expect, test } from 'vitest'
 import { untilEnd } from '../../support/until-end.ts'
+import { variants } from '../../support/variants.ts'
 import { answerBed, delta, startGateway, textsOf } from './bed.ts'
 
-test.each([
-  ['SIGTERM', 'ends'],
-  ['SIGKILL', 'ends'],
-  ['SIGKILL', 'is cancelled'],
-])('an answer outlasts a restart after %s, and %s', async (signal, ending) => {
+test.each(
+  variants(
+    [
+      ['SIGTERM', 'ends'],
+      ['SIGKILL', 'ends'],
+      ['SIGKILL', 'is cancelled'],
+    ],
+    (_, at) => at === 1,
+  ),
+)('an answer outlasts a restart after %s, and %s', async (signal, ending) => {
   const server = await untilEnd(startGateway(undefined, '--history-save', 'yes'))
   const { calls, errors, open, send, stored } = answerBed([server])
   const tab = open()

@@ -3,6 +3,7 @@ import { connect, createServer } from 'node:net'
 import { expect, test } from 'vitest'
 import { backendAt, backendDirectives } from '../../support/application/backend-library.ts'
 import { opener } from '../../support/wire/opened.ts'
+import { variants } from '../../support/variants.ts'
 import { batchingSuite } from './batching.suite.ts'
 import { ownIdsSuite } from './own-ids.suite.ts'
 
@@ -30,11 +31,16 @@ async function natBefore(port) {
   return { url: `http://127.0.0.1:${nat.address().port}`, forget }
 }
 
-test.each([
-  ['publish', 1, ['room:7', 'x'], 1],
-  ['publish', 32, ['room:7', 'x'], 1],
-  ['ban', 32, ['42'], 0],
-])(
+test.each(
+  variants(
+    [
+      ['publish', 1, ['room:7', 'x'], 1],
+      ['publish', 32, ['room:7', 'x'], 1],
+      ['ban', 32, ['42'], 0],
+    ],
+    (_, at) => at === 1,
+  ),
+)(
   '%s succeeds after %i pooled connections were dropped silently',
   async (name, connections, args, published) => {
     const server = await open.server({ directives: backendDirectives() })

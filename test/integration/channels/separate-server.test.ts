@@ -19,6 +19,7 @@ import { freePort } from '../../support/network/free-port.ts'
 import { opener } from '../../support/wire/opened.ts'
 import { respcast } from '../../support/process.ts'
 import { argvOf } from '../../support/core/settings.ts'
+import { variants } from '../../support/variants.ts'
 
 const open = opener()
 const yes = () => true
@@ -196,11 +197,16 @@ test('a gateway on a platform validates through the hook of an Express applicati
   expect(printed).toEqual([])
 })
 
-test.each([
-  ['has the default limit', (text) => text, 200],
-  ['has a limit of 8 KB', (text) => `${text}jwt-max-token-size 8kb\n`, 66],
-  ['has a limit in between', (text) => `${text}jwt-max-token-size 16kb\n`, 135],
-])('tokens fit a server that %s', async (_name, edit, count) => {
+test.each(
+  variants(
+    [
+      ['has the default limit', (text) => text, 200],
+      ['has a limit of 8 KB', (text) => `${text}jwt-max-token-size 8kb\n`, 66],
+      ['has a limit in between', (text) => `${text}jwt-max-token-size 16kb\n`, 135],
+    ],
+    (_, at) => at === 1,
+  ),
+)('tokens fit a server that %s', async (_name, edit, count) => {
   printedLines()
   const { route, url } = await start(['--presence', 'user:*'], (path) =>
     writeFileSync(path('respcast.conf'), edit(readFileSync(path('respcast.conf'), 'utf8'))),

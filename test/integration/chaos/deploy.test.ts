@@ -1,13 +1,16 @@
 import { expect, test } from 'vitest'
 import { deployChaos } from '../../chaos/deploy/deploy-chaos.ts'
+import { variants } from '../../support/variants.ts'
 
 const SMALL = { seed: 1, pages: 4, rate: 40, directives: [] }
 
-test.each([
-  ['plugin', ['clean']],
-  ['standalone', ['clean']],
-  ['plugin', ['backup', 'old-file']],
-] as const)('a %s server keeps its guarantees across %j', async (server, faults) => {
+test.each(
+  variants([
+    ['plugin', ['clean']],
+    ['standalone', ['clean']],
+    ['plugin', ['backup', 'old-file']],
+  ] as const),
+)('a %s server keeps its guarantees across %j', async (server, faults) => {
   const { violations } = await deployChaos({ ...SMALL, server, faults })
   expect(violations).toEqual([])
 })

@@ -10,6 +10,7 @@ import type { Directives } from '../../support/core/settings.ts'
 import { notReady } from '../../../server/commands/command/server/readiness.ts'
 import { TestServer } from '../../../web/testing/index.ts'
 import { openerOf } from '../../unit/web/client/support/fake-tabs.ts'
+import { variants } from '../../support/variants.ts'
 
 /** A payload is its index as JSON, and padding. */
 const SHAPES = [
@@ -182,63 +183,66 @@ export function testPaging(upstream?: () => Directives): void {
   ]
   const strict = [range('SSE', false, 'STRICT'), range('SSE', true, 'STRICT', 'WITHTIME')]
 
-  describe.each(SHAPES)('$name', ({ length, count, padding }) => {
-    const all = indexes(length)
-    const payloads = all.map((at) => `${at}${padding(at)}`)
-    let shared: Promise<string> | undefined
+  describe.each(variants(SHAPES, ({ name }) => name === 'large messages'))(
+    '$name',
+    ({ length, count, padding }) => {
+      const all = indexes(length)
+      const payloads = all.map((at) => `${at}${padding(at)}`)
+      let shared: Promise<string> | undefined
 
-    test.each([...readers, ...strict])(
-      '$name over $via is short only at the end',
-      async ({ via, read, isReversed }) => {
-        const isShared = !upstream && via !== 'TestServer'
-        const channel = await (isShared ? (shared ??= fill(via, payloads)) : fill(via, payloads))
-        for (const size of [count, Infinity]) {
-          expect(await readAll(read, channel, size)).toEqual(isReversed ? all.toReversed() : all)
-        }
-      },
-    )
+      test.each([...readers, ...strict])(
+        '$name over $via is short only at the end',
+        async ({ via, read, isReversed }) => {
+          const isShared = !upstream && via !== 'TestServer'
+          const channel = await (isShared ? (shared ??= fill(via, payloads)) : fill(via, payloads))
+          for (const size of [count, Infinity]) {
+            expect(await readAll(read, channel, size)).toEqual(isReversed ? all.toReversed() : all)
+          }
+        },
+      )
 
-    test('XREAD gives each of several channels its count', async () => {
-      const names = [await fill('RESP', payloads), await fill('RESP', payloads)]
-      const reply = await ask('RESP', [
-        'XREAD',
-        ...countOf(count),
-        'BLOCK',
-        '0',
-        'STREAMS',
-        ...names,
-        '0',
-        '0',
-      ])
-      expect(entriesIn(reply).map(({ index }) => index)).toEqual([
-        ...indexes(count),
-        ...indexes(count),
-      ])
-    })
+      test('XREAD gives each of several channels its count', async () => {
+        const names = [await fill('RESP', payloads), await fill('RESP', payloads)]
+        const reply = await ask('RESP', [
+          'XREAD',
+          ...countOf(count),
+          'BLOCK',
+          '0',
+          'STREAMS',
+          ...names,
+          '0',
+          '0',
+        ])
+        expect(entriesIn(reply).map(({ index }) => index)).toEqual([
+          ...indexes(count),
+          ...indexes(count),
+        ])
+      })
 
-    test.each(transports)(
-      'each subscriber over %s has its whole past when it has caught up',
-      async (via) => {
-        const client = clients.get(via)!
-        const position = await client.position()
-        const channel = await fill(via, payloads)
-        const ended = new AbortController()
-        // The first gets the server's replay, and the others read ranges.
-        for (const from of [{ last: count }, 'start', position, { last: count }]) {
-          const seen: number[] = []
-          await new Promise((caughtUp) => {
-            client.subscribe(channel, (message) => void seen.push(Number(message.text())), {
-              from,
-              signal: ended.signal,
-              on: { caughtUp },
+      test.each(transports)(
+        'each subscriber over %s has its whole past when it has caught up',
+        async (via) => {
+          const client = clients.get(via)!
+          const position = await client.position()
+          const channel = await fill(via, payloads)
+          const ended = new AbortController()
+          // The first gets the server's replay, and the others read ranges.
+          for (const from of [{ last: count }, 'start', position, { last: count }]) {
+            const seen: number[] = []
+            await new Promise((caughtUp) => {
+              client.subscribe(channel, (message) => void seen.push(Number(message.text())), {
+                from,
+                signal: ended.signal,
+                on: { caughtUp },
+              })
             })
-          })
-          expect(seen).toEqual(typeof from === 'string' ? all : all.slice(-count))
-        }
-        ended.abort()
-      },
-    )
-  })
+            expect(seen).toEqual(typeof from === 'string' ? all : all.slice(-count))
+          }
+          ended.abort()
+        },
+      )
+    },
+  )
 
   test.each(transports)(
     'history() over %s reads past what its codec or schema rejects',

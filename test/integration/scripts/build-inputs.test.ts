@@ -5,6 +5,7 @@ import { expect, test } from 'vitest'
 import { filesIn, runSteps } from '../../../scripts/build/run-steps.mjs'
 import { ROOT, STEPS } from '../../../scripts/build/steps.mjs'
 import { folderWith } from '../../support/folder.ts'
+import { variants } from '../../support/variants.ts'
 
 type Step = (typeof STEPS)[number]
 
@@ -35,21 +36,24 @@ const contentOf = (root: string, file: string) =>
     .toString('latin1')
     .replaceAll(/^\/\/.*node_modules/gm, '')
 
-test.each(STEPS)('$name builds the same files from its inputs alone', async (step) => {
-  const root = folderWith()
-  const built = filesIn(
-    ROOT,
-    earlierThan(step).flatMap(({ outputs }) => outputs),
-  )
-  for (const file of new Set([...inputsOf(step), ...built]))
-    cpSync(join(ROOT, file), join(root, file))
-  symlinkSync(join(ROOT, 'node_modules'), join(root, 'node_modules'), 'junction')
+test.each(variants(STEPS, ({ name }) => name === 'console'))(
+  '$name builds the same files from its inputs alone',
+  async (step) => {
+    const root = folderWith()
+    const built = filesIn(
+      ROOT,
+      earlierThan(step).flatMap(({ outputs }) => outputs),
+    )
+    for (const file of new Set([...inputsOf(step), ...built]))
+      cpSync(join(ROOT, file), join(root, file))
+    symlinkSync(join(ROOT, 'node_modules'), join(root, 'node_modules'), 'junction')
 
-  expect(await runSteps(root, [{ ...step, after: [] }], { quiet: true })).toBe(true)
-  const files = writtenBy(root, step)
-  expect(files).toEqual(writtenBy(ROOT, step))
-  expect(files.filter((file) => contentOf(root, file) !== contentOf(ROOT, file))).toEqual([])
-})
+    expect(await runSteps(root, [{ ...step, after: [] }], { quiet: true })).toBe(true)
+    const files = writtenBy(root, step)
+    expect(files).toEqual(writtenBy(ROOT, step))
+    expect(files.filter((file) => contentOf(root, file) !== contentOf(ROOT, file))).toEqual([])
+  },
+)
 
 test.each([
   ['server/host/core.ts', 'server man commonjs package'],

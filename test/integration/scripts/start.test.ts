@@ -7,6 +7,7 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { folderWith } from '../../support/folder.ts'
 import { freePort } from '../../support/network/free-port.ts'
 import { ROOT } from '../../support/process.ts'
+import { variants } from '../../support/variants.ts'
 
 /** The two ways in which `sh -c` runs a lone command, whichever shell this machine has. */
 const SHELLS = {
@@ -38,13 +39,15 @@ function npmStart(shell: keyof typeof SHELLS, args: readonly string[]) {
 }
 
 describe('npm start', { tags: 'posix' }, () => {
-  test.each([
-    ['SIGINT', 'the process group', 'replaces itself'],
-    ['SIGINT', 'the process group', 'stays in between'],
-    ['SIGTERM', 'the process group', 'stays in between'],
-    ['SIGINT', 'npm alone', 'replaces itself'],
-    ['SIGTERM', 'npm alone', 'stays in between'],
-  ] as const)('drains once on %s to %s, under a shell that %s', async (signal, target, shell) => {
+  test.each(
+    variants([
+      ['SIGINT', 'the process group', 'replaces itself'],
+      ['SIGINT', 'the process group', 'stays in between'],
+      ['SIGTERM', 'the process group', 'stays in between'],
+      ['SIGINT', 'npm alone', 'replaces itself'],
+      ['SIGTERM', 'npm alone', 'stays in between'],
+    ] as const),
+  )('drains once on %s to %s, under a shell that %s', async (signal, target, shell) => {
     const port = await freePort()
     const args = `--port ${port} --http-port 0 --admin-port 0 --warm-up no --drain-grace-seconds 1 --drain-seconds 0`
     const { pid, closed, output } = npmStart(shell, args.split(' '))

@@ -1,6 +1,7 @@
 // The bounds of the callback budget: how long healthy pages wait, and how many callbacks run. All times are virtual.
 
 import { describe, expect, test } from 'vitest'
+import { variants } from '../../support/variants.ts'
 import { BusySite, numbers, pass, sleep } from './busy-site.ts'
 
 const AUTO = { concurrency: 'auto' }
@@ -43,11 +44,16 @@ async function troubled(site, row) {
   return pages
 }
 
-describe.each([
-  { tenants: 1, pages: 40, seconds: 2 },
-  { tenants: 8, seconds: 2 },
-  { tenants: 20, seconds: 15 },
-])('beside $tenants tenants in trouble, pages are live within $seconds s', (load) => {
+describe.each(
+  variants(
+    [
+      { tenants: 1, pages: 40, seconds: 2 },
+      { tenants: 8, seconds: 2 },
+      { tenants: 20, seconds: 15 },
+    ],
+    (_, at) => at === 1,
+  ),
+)('beside $tenants tenants in trouble, pages are live within $seconds s', (load) => {
   test.each([
     { names: 'one name' },
     { names: 'many names' },
@@ -238,30 +244,33 @@ describe('with auto, a healthy service takes the first burst of a process', () =
   })
 })
 
-describe.each([undefined, 'auto'])('with concurrency %s, a pool of ten', (concurrency) => {
-  test.each([
-    { queryMs: 500, hasCache: false },
-    { queryMs: 2000, hasCache: false },
-    { queryMs: 2000, hasCache: true },
-    { queryMs: 6000, hasCache: true },
-  ])(
-    'queues at most 100 queries of $queryMs ms in two minutes, and recovers (cache: $hasCache)',
-    async ({ queryMs, hasCache }) => {
-      const site = new BusySite({ concurrency })
-      let ms = queryMs
-      const query = site.pool(() => ms)
-      serve(site, () => !(hasCache && site.dice.oneIn(2)) && query())
-      const pages = []
-      // Each of 150 pages moves to another channel every 5 s.
-      for (const at of numbers(30 * 120)) {
-        pages[at % 150]?.close()
-        pages[at % 150] = site.open(`u${at % 150}`, [`${PREFIXES[at % 3]}:${at}`])
-        if (at % 3 === 0) await pass(0.1)
-      }
-      expect(site.mostQueued).toBeLessThanOrEqual(100)
-      ms = 1
-      await pass(20)
-      expectLive(pages, 30)
-    },
-  )
-})
+describe.each(variants([undefined, 'auto']))(
+  'with concurrency %s, a pool of ten',
+  (concurrency) => {
+    test.each([
+      { queryMs: 500, hasCache: false },
+      { queryMs: 2000, hasCache: false },
+      { queryMs: 2000, hasCache: true },
+      { queryMs: 6000, hasCache: true },
+    ])(
+      'queues at most 100 queries of $queryMs ms in two minutes, and recovers (cache: $hasCache)',
+      async ({ queryMs, hasCache }) => {
+        const site = new BusySite({ concurrency })
+        let ms = queryMs
+        const query = site.pool(() => ms)
+        serve(site, () => !(hasCache && site.dice.oneIn(2)) && query())
+        const pages = []
+        // Each of 150 pages moves to another channel every 5 s.
+        for (const at of numbers(30 * 120)) {
+          pages[at % 150]?.close()
+          pages[at % 150] = site.open(`u${at % 150}`, [`${PREFIXES[at % 3]}:${at}`])
+          if (at % 3 === 0) await pass(0.1)
+        }
+        expect(site.mostQueued).toBeLessThanOrEqual(100)
+        ms = 1
+        await pass(20)
+        expectLive(pages, 30)
+      },
+    )
+  },
+)

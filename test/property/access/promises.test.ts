@@ -10,6 +10,7 @@ import { CallbackBudget } from '../../../server/backend/channels/callback-budget
 import { Lane } from '../../../server/backend/channels/callback-lane.ts'
 import { Registry } from '../../../web/client/registry/registry.ts'
 import { scaled } from '../../support/model/scale.ts'
+import { variants } from '../../support/variants.ts'
 import { finished, pass, sleep, World } from './world.ts'
 
 const USERS = ['ann', 'bob']
@@ -296,12 +297,14 @@ async function play(seed, plant) {
   return [...violations]
 }
 
-test.each(Array.from({ length: scaled(15) }, (_, at) => at + 1))(
-  'the promises hold (seed %i)',
-  async (seed) => {
-    expect(await play(seed)).toEqual([])
-  },
-)
+test.each(
+  variants(
+    Array.from({ length: scaled(15) }, (_, at) => at + 1),
+    (seed) => seed <= 8,
+  ),
+)('the promises hold (seed %i)', async (seed) => {
+  expect(await play(seed)).toEqual([])
+})
 
 /** Changes what the route learns of the token that a page sends. */
 const reading = (change) => (issuer) => ({
@@ -320,74 +323,80 @@ const replacing = (owner, method, fault) => (issuer) => {
   return issuer
 }
 
-test.each([
-  [
-    'an extended token gets a new iat',
-    'leak',
-    reading((token, issuer) => ({
-      ...token,
-      extend: (grants) => issuer.token(token.payload.sub, grants),
-    })),
-  ],
-  ['no token is extended', 'cost', reading(() => undefined)],
-  ['no grant is copied', 'lost', reading((token) => ({ ...token, grants: {} }))],
-  ['no token is provisional', 'leak', replacing(settling.Settling, 'provisional', () => undefined)],
-  [
-    'the budget admits everything',
-    'overload',
-    replacing(CallbackBudget, 'take', async () => () => {}),
-  ],
-  [
-    'the budget has no shares',
-    'held up',
-    replacing(Lane, 'shares', function (size) {
-      return () => this.count('regular') < size
-    }),
-  ],
-  [
-    'the client does not repeat a failed request',
-    'stuck',
-    replacing(Registry, 'move', function (entry, phase) {
-      move.call(this, entry, phase)
-      if (phase === 'blocked') entry.waits = undefined
-    }),
-  ],
-  [
-    'a record ends before its tokens',
-    'revived',
-    replacing(RevocationTable, 'endOf', function (record) {
-      const endMs = endOf.call(this, record)
-      return endMs < record.expiresAtMs ? endMs - 90_000 : endMs
-    }),
-    BUSY_EVERY,
-  ],
-  [
-    'a full quota ends no record',
-    'full',
-    replacing(RevocationTable, 'shortenIfFull', () => {}),
-    BUSY_EVERY,
-  ],
-  [
-    "a summary absorbs other channels' rechecks",
-    'revived',
-    replacing(SubjectIndex, 'absorbedBy', function ({ by, kind, scope }) {
-      return by === '' && kind === 'channel' && !scope ? [...this.general] : []
-    }),
-    BUSY_EVERY,
-  ],
-  [
-    'a repeated call is merged at once',
-    'leak',
-    replacing(settling, 'isRecent', () => true),
-    BUSY_EVERY,
-  ],
-  [
-    'rechecks are not merged',
-    'piles up',
-    replacing(SubjectIndex, 'repeatsOf', () => []),
-    BUSY_EVERY,
-  ],
-])('the property fails if %s', async (_fault, promise, plant, step = 1) => {
+test.each(
+  variants([
+    [
+      'an extended token gets a new iat',
+      'leak',
+      reading((token, issuer) => ({
+        ...token,
+        extend: (grants) => issuer.token(token.payload.sub, grants),
+      })),
+    ],
+    ['no token is extended', 'cost', reading(() => undefined)],
+    ['no grant is copied', 'lost', reading((token) => ({ ...token, grants: {} }))],
+    [
+      'no token is provisional',
+      'leak',
+      replacing(settling.Settling, 'provisional', () => undefined),
+    ],
+    [
+      'the budget admits everything',
+      'overload',
+      replacing(CallbackBudget, 'take', async () => () => {}),
+    ],
+    [
+      'the budget has no shares',
+      'held up',
+      replacing(Lane, 'shares', function (size) {
+        return () => this.count('regular') < size
+      }),
+    ],
+    [
+      'the client does not repeat a failed request',
+      'stuck',
+      replacing(Registry, 'move', function (entry, phase) {
+        move.call(this, entry, phase)
+        if (phase === 'blocked') entry.waits = undefined
+      }),
+    ],
+    [
+      'a record ends before its tokens',
+      'revived',
+      replacing(RevocationTable, 'endOf', function (record) {
+        const endMs = endOf.call(this, record)
+        return endMs < record.expiresAtMs ? endMs - 90_000 : endMs
+      }),
+      BUSY_EVERY,
+    ],
+    [
+      'a full quota ends no record',
+      'full',
+      replacing(RevocationTable, 'shortenIfFull', () => {}),
+      BUSY_EVERY,
+    ],
+    [
+      "a summary absorbs other channels' rechecks",
+      'revived',
+      replacing(SubjectIndex, 'absorbedBy', function ({ by, kind, scope }) {
+        return by === '' && kind === 'channel' && !scope ? [...this.general] : []
+      }),
+      BUSY_EVERY,
+    ],
+    [
+      'a repeated call is merged at once',
+      'leak',
+      replacing(settling, 'isRecent', () => true),
+      BUSY_EVERY,
+    ],
+    [
+      'rechecks are not merged',
+      'piles up',
+      replacing(SubjectIndex, 'repeatsOf', () => []),
+      BUSY_EVERY,
+    ],
+  ]),
+)('the property fails if %s', async (_fault, promise, plant, step = 1) => {
   let found
   for (let seed = step; seed <= 40 * step && !found; seed += step)
     found = (await play(seed, plant)).find((each) => each.startsWith(promise))

@@ -3,6 +3,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { Lane } from '../../../../server/backend/channels/callback-lane.ts'
 import { createBackend, defineChannels } from '../../../../server/backend/index.ts'
 import { grantsOf, printedLines } from '../../../support/application/declared.ts'
+import { variants } from '../../../support/variants.ts'
 
 /** The callbacks that have started, and that end only when a test says so. */
 let hung
@@ -59,7 +60,7 @@ test.each([32, 100])(
   },
 )
 
-test.each([undefined, 8])(
+test.each(variants([undefined, 8]))(
   'with concurrency %s, a request that has some channels waits no more than 5 s for the others',
   async (concurrency) => {
     const subscribe = (_user, { id }) =>

@@ -4,6 +4,7 @@ import { encodeCommand, push, type RawClient } from '../../../support/wire/resp-
 import type { TestGateway } from '../../../support/server.ts'
 import { nextTurn, opener, type Transport, sharedServer } from '../../../support/wire/opened.ts'
 import { cutAtRandom, seededRandom } from '../../../support/model/random.ts'
+import { variants } from '../../../support/variants.ts'
 
 const open = opener()
 
@@ -174,14 +175,17 @@ describe('64 MiB with limits raised', () => {
   const payload = payloadOf(64 * MIB)
   const server = sharedServer({ directives: WIDE })
 
-  test.each(RESP3_TRANSPORTS)('arrive in one piece after the reply, %s', async (transport) => {
-    const publisher = await open.client(server, transport)
-    await publisher.subscribe('wt')
-    publisher.command('PUBLISH', 'wt', payload)
-    await publisher.takeExactly(':1\r\n')
-    await publisher.takeExactly(push(3, 'message', 'wt', payload))
-    await publisher.assertPong()
-  })
+  test.each(variants(RESP3_TRANSPORTS))(
+    'arrive in one piece after the reply, %s',
+    async (transport) => {
+      const publisher = await open.client(server, transport)
+      await publisher.subscribe('wt')
+      publisher.command('PUBLISH', 'wt', payload)
+      await publisher.takeExactly(':1\r\n')
+      await publisher.takeExactly(push(3, 'message', 'wt', payload))
+      await publisher.assertPong()
+    },
+  )
 
   test('arrive in one piece after the reply of EXEC, RESP2 over TCP', async () => {
     const publisher = await open.client(server, 'RESP2 over TCP')

@@ -6,10 +6,11 @@ import { folderWith } from '../../../support/folder.ts'
 import { freePort } from '../../../support/network/free-port.ts'
 import { opener } from '../../../support/wire/opened.ts'
 import { commandHere, respcast } from '../../../support/process.ts'
+import { variants } from '../../../support/variants.ts'
 
 const open = opener()
 
-test.each(['its folder', 'a laptop'])(
+test.each(variants(['its folder', 'a laptop']))(
   'backend.env of init diagnoses from %s, and each denial has a remedy',
   async (place) => {
     const folder = folderWith()

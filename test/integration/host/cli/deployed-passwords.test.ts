@@ -7,8 +7,9 @@ import {
   startComposeGateway,
 } from '../../../support/programs/compose-gateway.ts'
 import { TEST_SECRET } from '../../../support/server.ts'
+import { variants } from '../../../support/variants.ts'
 
-test.each([...AWKWARD_PASSWORDS, '"enclosed"', ' spaces ', 'two\nlines\\\n and more'])(
+test.each(variants([...AWKWARD_PASSWORDS, '"enclosed"', ' spaces ', 'two\nlines\\\n and more']))(
   'deploy/compose lets both of its users in with the password %j',
   async (password) => {
     const { url, logsIn } = await startComposeGateway(password)
@@ -23,7 +24,7 @@ test('deploy/compose rejects backend with the result of escapes in its password'
   expect(await logsIn('backend', 'an "escaped" \\ password')).toBe(false)
 })
 
-test.each(AWKWARD_PASSWORDS)(
+test.each(variants(AWKWARD_PASSWORDS))(
   '--platform lets backend in with the password %j',
   async (password) => {
     const port = await freePort()

@@ -18,6 +18,7 @@ import { argvOf, IPV4_ONLY } from '../../../support/core/settings.ts'
 import { ask, type Plain } from '../../../support/wire/ask.ts'
 import { eventually, opener } from '../../../support/wire/opened.ts'
 import { folderWith } from '../../../support/folder.ts'
+import { variants } from '../../../support/variants.ts'
 
 const open = opener()
 
@@ -156,7 +157,7 @@ async function authBy(secret: string, iss = 'i'): Promise<string> {
 
 const [OLD, NEW] = ['a'.repeat(32), 'b'.repeat(32)]
 
-test.each(['file', 'environment', 'flags', 'standard input'])(
+test.each(variants(['file', 'environment', 'flags', 'standard input']))(
   'SIGHUP rotates all secrets or none, configured by %s',
   async (source) => {
     const certificates = await makeCertificates()

@@ -10,6 +10,7 @@ import { freePort } from '../../../support/network/free-port.ts'
 import { respcast } from '../../../support/process.ts'
 import { ask } from '../../../support/wire/ask.ts'
 import { connectWebSocket } from '../../../support/wire/resp-client.ts'
+import { variants } from '../../../support/variants.ts'
 
 const ADMIN = { RESPCAST_ADMIN_PASSWORD: 'the-password-of-the-operator' }
 const statusOf = (url, init?) =>
@@ -33,7 +34,7 @@ async function operated(way, variables = ADMIN, port?) {
   return { site, url, opened, shell }
 }
 
-describe.each(WAYS)('with %s', (way) => {
+describe.each(variants(WAYS))('with %s', (way) => {
   test('one directive and one variable give the console, the metrics and the command line', async () => {
     const { site, url, opened, shell } = await operated(way)
     await opened()

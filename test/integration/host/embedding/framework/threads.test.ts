@@ -8,6 +8,7 @@ import { createApplication } from '../../../../compatibility/support/application
 import { folderWith } from '../../../../support/folder.ts'
 import { ROOT } from '../../../../support/process.ts'
 import { run } from '../../../../support/programs/packaged.ts'
+import { variants } from '../../../../support/variants.ts'
 
 const built = (name) => pathToFileURL(join(ROOT, 'dist/server', name)).href
 
@@ -55,7 +56,7 @@ test('in development, a new thread with a server takes over, with the history', 
   expect(await old.call('publish', 'news', 3)).toBe('STOPPED')
 })
 
-test.each(['attach', 'embed'])(
+test.each(variants(['attach', 'embed'], (kind) => kind === 'embed'))(
   'in production, a thread with %s keeps the folder until it is terminated, and the next one takes it then',
   async (kind) => {
     const dir = project()

@@ -2,11 +2,12 @@
 import { describe, test } from 'vitest'
 import { GRACEFUL, project, WAYS } from '../../../../support/application/embedding-process.ts'
 import { freePort } from '../../../../support/network/free-port.ts'
+import { variants } from '../../../../support/variants.ts'
 
 const TOKEN_REQUEST = { channels: ['room:1'] }
 const METRICS = "createServer(() => {}).listen(0, '127.0.0.1').unref()"
 
-describe.concurrent.for(WAYS)('with %s', (way) => {
+describe.concurrent.for(variants(WAYS, (way) => way === 'embed'))('with %s', (way) => {
   test("a job's calls fail with the remedy, also beside a metrics server, and the site can start meanwhile", async ({
     expect,
     onTestFinished,
