@@ -7,6 +7,7 @@ type Options = NonNullable<TestProjectInlineConfiguration['test']>
 
 const PREPARE = 'test/support/prepare-tier.ts'
 const SEED = 'test/support/property-seed.ts'
+const NODE_COMPILE_CACHE = fileURLToPath(new URL('node_modules/.cache/node', import.meta.url))
 
 /** A part of a tier. docs/internals/testing.md says which tests belong where. */
 function project(name: string, folders: string[], options: Options = {}) {
@@ -16,6 +17,7 @@ function project(name: string, folders: string[], options: Options = {}) {
     globalSetup: PREPARE,
     setupFiles: [SEED, ...(name.startsWith('release:') ? [] : ['test/support/isolate-file.ts'])],
     tags: PLATFORM_TAGS,
+    env: /^(quick|release)/.test(name) ? {} : { NODE_COMPILE_CACHE },
     // Many tests embed a server with a setup mistake. Those that check its warning spy on `emitWarning`.
     execArgv: ['--disable-warning=RespcastWarning'],
     // Tests keep no state in modules, so files share one module graph: imports are most of a short file's time.
@@ -74,6 +76,9 @@ const INTEGRATION_ISOLATED = [
 /** Each further worker would only load and optimize the same modules again. */
 const CPU_BOUND = alone(1, availableParallelism())
 
+/** These mostly compute, so a third worker would only slow the fleet tier, which runs beside them in .ci/run. */
+const COMPUTING = { maxWorkers: Math.max(2, availableParallelism() - 1) }
+
 /** Builds nothing: `dist/` may be stale or missing. Vitest runs the setup of a project only if one of its files is selected. */
 const FROM_SOURCES = { ...CPU_BOUND, globalSetup: [] }
 
@@ -94,7 +99,7 @@ const FROM_TARBALLS = {
 
 /** The folders of `test/release` that have a job of their own in .ci/release. `release:tools` takes the rest. */
 const RELEASE_PROJECTS = [
-  project('release:docs', ['release/docs', 'release/source']),
+  project('release:docs', ['release/docs']),
   project('release:languages', ['release/languages', 'release/frameworks']),
   project('release:backends', ['release/backends'], {
     globalSetup: [...IN_CHROMIUM.globalSetup, 'test/release/backends/new-applications.ts'],
@@ -116,7 +121,11 @@ export default defineConfig({
   test: {
     // Console output, such as errors that the client logs by design, is shown for failed tests only.
     silent: 'passed-only',
-    reporters: [process.stdout.isTTY ? 'dot' : 'minimal', './test/support/tier-reporter.ts'],
+    reporters: [
+      process.stdout.isTTY ? 'dot' : 'minimal',
+      './test/support/tier-reporter.ts',
+      './test/support/times-reporter.ts',
+    ],
     coverage: {
       include: ['{server,shared,web}/**/*.{ts,tsx}'],
       reporter: ['text-summary', 'html'],
@@ -134,22 +143,15 @@ export default defineConfig({
       project('integration', [], {
         include: ['test/{integration,compatibility,property}/**/*.test.ts'],
         exclude: [...defaultExclude, ACCESS_PROMISES, EMBED, ...INTEGRATION_ISOLATED],
+        ...COMPUTING,
       }),
       project('integration:isolated', [], {
         include: [ACCESS_PROMISES, EMBED, ...INTEGRATION_ISOLATED],
         isolate: true,
-      }),
-      project('integration:built', [], {
-        ...BUILT_CLIENT,
-        include: [
-          'test/unit/web/client/{scenarios,subscription,presence,fallback}/*.test.ts',
-          'test/unit/web/client/connection/{connection,refresh}.test.ts',
-          'test/integration/web/client/scenarios/*.test.ts',
-          'test/integration/client-{resume,follow,presence}.test.ts',
-        ],
+        ...COMPUTING,
       }),
 
-      // Projects start in the order of their names, and these two files take longest.
+      // Projects start in the order of their names, and these files take longest.
       project('fleet:access', ['fleet/access']),
       project('fleet:gateways', ['fleet'], { exclude: ['test/fleet/{access,outbox}/**'] }),
       project('fleet:outbox', ['fleet/outbox']),
@@ -158,6 +160,15 @@ export default defineConfig({
       project('browser', ['browser'], { ...IN_CHROMIUM, ...alone(2, 2) }),
 
       ...RELEASE_PROJECTS,
+      project('release:built', [], {
+        ...BUILT_CLIENT,
+        include: [
+          'test/unit/web/client/{scenarios,subscription,presence,fallback}/*.test.ts',
+          'test/unit/web/client/connection/{connection,refresh}.test.ts',
+          'test/integration/web/client/scenarios/*.test.ts',
+          'test/integration/client-{resume,follow,presence}.test.ts',
+        ],
+      }),
       project('release:tools', ['release'], {
         exclude: RELEASE_PROJECTS.flatMap(({ test }) => test.include ?? []),
       }),

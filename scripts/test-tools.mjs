@@ -220,6 +220,7 @@ const TOOLS = {
   'release:hosts': [upstream, chromium, program('git'), program('ps', 'procps')],
   'release:stacks': [upstream, chromium, program('prometheus')],
   'release:access': [upstream, program('curl'), program('zsh')],
+  'release:built': [],
   'release:properties': [],
   'release:outbox': outbox,
   'release:redis': [redis, postgres, pgBouncer],

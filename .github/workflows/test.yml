@@ -18,7 +18,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        jobs: [test, lint typecheck, integration, fleet, browser]
+        jobs: [test, lint typecheck build, fleet, integration, browser]
     runs-on: ubuntu-24.04
     container:
       image: node:26-bookworm
