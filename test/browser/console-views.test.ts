@@ -211,7 +211,7 @@ describeInChromium('views of the console in Chromium', (browser) => {
 
   describe.each(
     variants([
-      { name: 'on a desktop', viewport: DESKTOP, checksDark: RUNS_ALL_VARIANTS },
+      { name: 'on a desktop', viewport: DESKTOP, checksDark: true },
       { name: 'on a phone', viewport: PHONE, checksDark: false },
     ]),
   )('$name', ({ viewport, checksDark }) => {
@@ -240,14 +240,14 @@ describeInChromium('views of the console in Chromium', (browser) => {
       replaceParts(core, { control: controls[look] ?? ownControl })
       await console.goTo(view)
       await prepare?.(console)
-      await expectGoodLook()
+      await expectGoodLook(RUNS_ALL_VARIANTS || look === 'overview')
       expect(console.complaints).toEqual([])
     })
 
-    async function expectGoodLook(): Promise<void> {
+    async function expectGoodLook(alsoInDark = true): Promise<void> {
       expect(await console.axeFindings()).toEqual([])
       expect(await console.neededWidth()).toBe(viewport.width)
-      if (!checksDark) return
+      if (!checksDark || !alsoInDark) return
       // The dark theme changes only colors, so the other rules would find the same.
       await console.page.emulateMedia({ colorScheme: 'dark' })
       const findings = await console.axeFindings(['color-contrast', 'link-in-text-block'])

@@ -1,7 +1,6 @@
 import { beforeAll, describe, expect, test } from 'vitest'
 import { answerHost, USER } from '../support/application/answer-host.ts'
 import { manualSource } from '../support/client/streams.ts'
-import { variants } from '../support/variants.ts'
 import { bundle, openWindow, setOffline } from './client-page.ts'
 
 /** The global `chat` is the last rendered result of a hook. */
@@ -194,7 +193,7 @@ export function describeChatHooks(setUp) {
     await expectChat('ready', 'Why?', 'One')
   })
 
-  describe.each(variants(['useChat', 'useRespcastChat']))('%s in StrictMode', (hook) => {
+  describe.each(['useChat', 'useRespcastChat'])('%s in StrictMode', (hook) => {
     const isPlain = hook === 'useChat'
 
     test.each(REPLAYS)(

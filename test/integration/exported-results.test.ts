@@ -24,7 +24,8 @@ beforeAll(() => {
     cpSync(join(ROOT, path), join(installed, path), { recursive: true })
 })
 
-test.each(variants(CASES, (_, at) => at % 4 === 0))(
+// The gate compiles each application in one of the three formats.
+test.each(variants(CASES, (_, at) => at % 3 === Math.floor(at / 3) % 3))(
   'the results of %s have declarations in %s',
   async (name, format) => {
     await expect(emitDeclarations(project, TSC, name, format)).resolves.toBeUndefined()

@@ -5,7 +5,6 @@ import { respcast } from '../../server/index.ts'
 import { RespcastChatTransport } from '../../web/ai/index.ts'
 import * as answers from '../../server/backend/answers/index.ts'
 import { connect } from '../../web/client/index.ts'
-import { variants } from '../support/variants.ts'
 import { expectSameAnswers, STRIDES } from './answers/comparison.ts'
 import { COVERING_SEEDS, FEATURES, scriptOf } from './answers/script.ts'
 
@@ -16,7 +15,7 @@ test('the generated answers have every feature', () => {
   expect(new Set(features)).toEqual(new Set(FEATURES))
 })
 
-test.each(variants(COVERING_SEEDS, (seed) => seed !== 34))(
+test.each(COVERING_SEEDS)(
   'answer %i, interrupted at each chunk, ends as with DefaultChatTransport',
   (seed) => expectSameAnswers(kit, seed, STRIDES.twice),
 )

@@ -94,7 +94,7 @@ describe('Workers', () => {
     expect(['pid', 'resp.sock'].filter((name) => existsSync(group.path(name)))).toEqual([])
   })
 
-  variant('keep one ACL file, and do not mistake it for an edit after a restart', async () => {
+  test('keep one ACL file, and do not mistake it for an edit after a restart', async () => {
     const group = await started()
     const file = (): string => readFileSync(group.path('users.acl'), 'utf8')
     const [first, second] = [await group.connect(0), await group.connect(1)]

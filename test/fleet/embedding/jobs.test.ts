@@ -70,7 +70,7 @@ describe.each(variants(WAYS))('with %s', (way) => {
     expect(result).toMatchObject({ code: 0, printed: [true] })
   })
 
-  variant('a job creates no namespace or file, and changes no user', async () => {
+  test('a job creates no namespace or file, and changes no user', async () => {
     const { directives, redis, registers } = await deployment()
     const { job, files } = project(way, onTestFinished)
     const early = await job(PUBLISH, directives, SECRET)

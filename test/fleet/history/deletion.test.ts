@@ -4,7 +4,6 @@ import { LineConnection } from '../../support/wire/line-connection.ts'
 import { eventually, RealFleet } from '../../support/upstream/real-fleet.ts'
 import type { Directives } from '../../support/core/settings.ts'
 import { textOf } from '../../support/topologies/ask-node.ts'
-import { variant } from '../../support/variants.ts'
 
 const STATE = '{respcast:default:data}:history'
 const LIST = `${STATE}:l:room:1`
@@ -53,19 +52,16 @@ test.each(['XDEL', 'XTRIM'])(
   },
 )
 
-variant(
-  'XDEL names a gateway that neither confirms nor is fenced, and can be repeated',
-  async () => {
-    const { a, b, bad, replay } = await cached({ 'upstream-lease': '600' })
-    b.link.hold('down')
-    expect(await a.ask(`XDEL room:1 ${bad}`)).toMatch(/^-NOREPLICAS .*not confirmed by b:/)
-    const repeated = a.ask(`XDEL room:1 ${bad}`)
-    b.link.release()
-    expect(await repeated).toBe(0)
-    await b.ready()
-    expect(await replay()).toEqual(['good'])
-  },
-)
+test('XDEL names a gateway that neither confirms nor is fenced, and can be repeated', async () => {
+  const { a, b, bad, replay } = await cached({ 'upstream-lease': '600' })
+  b.link.hold('down')
+  expect(await a.ask(`XDEL room:1 ${bad}`)).toMatch(/^-NOREPLICAS .*not confirmed by b:/)
+  const repeated = a.ask(`XDEL room:1 ${bad}`)
+  b.link.release()
+  expect(await repeated).toBe(0)
+  await b.ready()
+  expect(await replay()).toEqual(['good'])
+})
 
 test('a recorder that missed the write of a message does not bring it back', async () => {
   const { upstream, a, b, replay } = await cached()

@@ -181,26 +181,22 @@ test('the public readiness is degraded as soon as the upstream is full, without 
   }
 })
 
-variant(
-  'a gateway without rules removes the history and members that have expired',
-  async () => {
-    const fleet = await RealFleet.start()
-    const { upstream } = fleet
-    const history = [
-      ['job:*', 'age', '5'],
-      ['room:*', 'age', '3600'],
-    ]
-    const old = await fleet.add('old', { directives: { history, presence: [['room:*']] } })
-    const page = await LineConnection.open(old.port, await tokenOf('ann'))
-    await page.follow('room:1')
-    await old.ask('PUBLISH job:1 a', 'PUBLISH room:1 a')
-    const keys = async () => (await upstream.ask('KEYS', `${DATA}*:[lrh]:*`)).map(textOf)
-    await eventually(keys).toHaveLength(4)
-    await old.crash()
-    const [holder] = await upstream.ask('ZRANGE', `${DATA}presence:holders`, '0', '0')
-    await upstream.ask('ZINCRBY', `${DATA}presence:holders`, '-600000', textOf(holder))
-    await fleet.add('new')
-    await expect.poll(keys, { timeout: 60_000 }).toEqual([`${DATA}history:l:room:1`])
-  },
-  120_000,
-)
+test('a gateway without rules removes the history and members that have expired', async () => {
+  const fleet = await RealFleet.start()
+  const { upstream } = fleet
+  const history = [
+    ['job:*', 'age', '5'],
+    ['room:*', 'age', '3600'],
+  ]
+  const old = await fleet.add('old', { directives: { history, presence: [['room:*']] } })
+  const page = await LineConnection.open(old.port, await tokenOf('ann'))
+  await page.follow('room:1')
+  await old.ask('PUBLISH job:1 a', 'PUBLISH room:1 a')
+  const keys = async () => (await upstream.ask('KEYS', `${DATA}*:[lrh]:*`)).map(textOf)
+  await eventually(keys).toHaveLength(4)
+  await old.crash()
+  const [holder] = await upstream.ask('ZRANGE', `${DATA}presence:holders`, '0', '0')
+  await upstream.ask('ZINCRBY', `${DATA}presence:holders`, '-600000', textOf(holder))
+  await fleet.add('new')
+  await expect.poll(keys, { timeout: 60_000 }).toEqual([`${DATA}history:l:room:1`])
+}, 120_000)

@@ -8,7 +8,7 @@ import { namedBlock } from '../../support/manual/named-blocks.ts'
 import { startPlatform } from '../../support/platform/platform.ts'
 import { ADMIN, VARIABLES } from '../../support/platform/variables.ts'
 import { eventually } from '../../support/upstream/real-fleet.ts'
-import { variant, variants } from '../../support/variants.ts'
+import { variants } from '../../support/variants.ts'
 
 const ENV = {
   ...VARIABLES,
@@ -89,7 +89,7 @@ test.each(variants(['ACL SETUSER browsers off', 'ACL DELUSER browsers']))(
   },
 )
 
-variant('a rollback corrects the channels soon after the bad instance is killed', async () => {
+test('a rollback corrects the channels soon after the bad instance is killed', async () => {
   const platform = await startPlatform()
   await platform.deploy(ENV)
   await platform.deploy({ ...ENV, RESPCAST_CHANNELS: 'rom:*' })

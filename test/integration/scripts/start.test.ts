@@ -40,13 +40,16 @@ function npmStart(shell: keyof typeof SHELLS, args: readonly string[]) {
 
 describe('npm start', { tags: 'posix' }, () => {
   test.each(
-    variants([
-      ['SIGINT', 'the process group', 'replaces itself'],
-      ['SIGINT', 'the process group', 'stays in between'],
-      ['SIGTERM', 'the process group', 'stays in between'],
-      ['SIGINT', 'npm alone', 'replaces itself'],
-      ['SIGTERM', 'npm alone', 'stays in between'],
-    ] as const),
+    variants(
+      [
+        ['SIGINT', 'the process group', 'replaces itself'],
+        ['SIGINT', 'the process group', 'stays in between'],
+        ['SIGTERM', 'the process group', 'stays in between'],
+        ['SIGINT', 'npm alone', 'replaces itself'],
+        ['SIGTERM', 'npm alone', 'stays in between'],
+      ] as const,
+      (_, at) => at === 0 || at === 4,
+    ),
   )('drains once on %s to %s, under a shell that %s', async (signal, target, shell) => {
     const port = await freePort()
     const args = `--port ${port} --http-port 0 --admin-port 0 --warm-up no --drain-grace-seconds 1 --drain-seconds 0`

@@ -300,7 +300,7 @@ async function play(seed, plant) {
 test.each(
   variants(
     Array.from({ length: scaled(15) }, (_, at) => at + 1),
-    (seed) => seed <= 8,
+    (seed) => seed <= scaled(8),
   ),
 )('the promises hold (seed %i)', async (seed) => {
   expect(await play(seed)).toEqual([])
