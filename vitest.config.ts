@@ -76,9 +76,6 @@ const INTEGRATION_ISOLATED = [
 /** Each further worker would only load and optimize the same modules again. */
 const CPU_BOUND = alone(1, availableParallelism())
 
-/** These mostly compute, so a third worker would only slow the fleet tier, which runs beside them in .ci/run. */
-const COMPUTING = { maxWorkers: Math.max(2, availableParallelism() - 1) }
-
 /** Builds nothing: `dist/` may be stale or missing. Vitest runs the setup of a project only if one of its files is selected. */
 const FROM_SOURCES = { ...CPU_BOUND, globalSetup: [] }
 
@@ -143,12 +140,10 @@ export default defineConfig({
       project('integration', [], {
         include: ['test/{integration,compatibility,property}/**/*.test.ts'],
         exclude: [...defaultExclude, ACCESS_PROMISES, EMBED, ...INTEGRATION_ISOLATED],
-        ...COMPUTING,
       }),
       project('integration:isolated', [], {
         include: [ACCESS_PROMISES, EMBED, ...INTEGRATION_ISOLATED],
         isolate: true,
-        ...COMPUTING,
       }),
 
       // Projects start in the order of their names, and these files take longest.

@@ -18,7 +18,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        jobs: [test, lint typecheck build, fleet, integration, browser]
+        jobs: [test, lint typecheck build, fleet, browser, integration]
     runs-on: ubuntu-24.04
     container:
       image: node:26-bookworm
