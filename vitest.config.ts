@@ -9,6 +9,30 @@ const PREPARE = 'test/support/prepare-tier.ts'
 const SEED = 'test/support/property-seed.ts'
 const NODE_COMPILE_CACHE = fileURLToPath(new URL('node_modules/.cache/node', import.meta.url))
 
+/** Whole files of variants (test/support/variants.ts), each with the file that tests its feature in the gate. */
+const VARIANT_FILES = {
+  'fleet/history/paging': 'integration/history/paging',
+  'fleet/history/stream-sizes': 'integration/stream-sizes',
+  'fleet/history/answers': 'fleet/history/stream',
+  'fleet/history/growth': 'integration/history/growth',
+  'fleet/history/guide': 'fleet/history/stores',
+  'fleet/presence/guide': 'fleet/presence/stores',
+  'fleet/control/guide': 'fleet/control/commands',
+  'integration/exported-results': 'integration/client-types',
+  'integration/backend-guide': 'integration/snippets',
+  'integration/access/token/merging': 'property/access/promises',
+  'browser/example-restarts': 'browser/orders',
+  'browser/five-tabs': 'browser/client-lifecycle',
+  'release/browser/chat': 'browser/chat',
+  'release/browser/examples': 'browser/examples',
+  'release/browser/gateways': 'release/browser/upstream',
+  'release/browser/console-faults': 'release/browser/console-fleet',
+}
+
+const LEFT_OUT = process.env['RESPCAST_VARIANTS']
+  ? []
+  : Object.keys(VARIANT_FILES).map((name) => `test/${name}.test.ts`)
+
 /** A part of a tier. docs/internals/testing.md says which tests belong where. */
 function project(name: string, folders: string[], options: Options = {}) {
   const test: Options = {
@@ -31,6 +55,7 @@ function project(name: string, folders: string[], options: Options = {}) {
     // The default of 1 s is a timing assertion that a busy machine fails.
     expect: { poll: { timeout: 15_000 } },
     ...options,
+    exclude: [...(options.exclude ?? defaultExclude), ...LEFT_OUT],
   }
   return { test }
 }

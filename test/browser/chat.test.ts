@@ -2,6 +2,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { connectBrowser } from '../support/client/browser-client.ts'
 import { connectRaw } from '../support/wire/resp-client.ts'
 import { TcpProxy } from '../support/topologies/tcp-proxy.ts'
+import { variant } from '../support/variants.ts'
 import { ANN, BOB, CLEO, openChat } from './chat-page.ts'
 import { describeInChromium } from './chromium.ts'
 import { PATIENCE, screenshot, startExample } from './example.ts'
@@ -148,7 +149,7 @@ describeInChromium('the chat in Chromium', (browser) => {
     expect(await times[0]?.textContent()).toMatch(/\d:\d\d/)
   })
 
-  test('clears the typing indicator of a closed tab, while its user stays online', async () => {
+  variant('clears the typing indicator of a closed tab, while its user stays online', async () => {
     const { port } = await startChat()
     const ann = await openChat(browser(), port, 'ann')
     await openChat(browser(), port, 'bob')
@@ -201,22 +202,32 @@ describeInChromium('the chat in Chromium', (browser) => {
     await bob.expectRooms('# general', '# design ?', '# launch 1')
   })
 
-  test('skips malformed messages in the open room, in its history and in the badges', async () => {
-    const { port, publish } = await startChat()
-    const malformed = ['plain text', 'null', '{}', '{"text":{"a":1}}', messageOf('x'.repeat(1001))]
-    const open = await openChat(browser(), port, 'cleo')
-    await open.page.getByText('No messages yet.').waitFor()
-    for (const room of ['general', 'launch']) await publish(room, ...malformed, messageOf('Valid'))
-    const later = await openChat(browser(), port, 'cleo')
+  variant(
+    'skips malformed messages in the open room, in its history and in the badges',
+    async () => {
+      const { port, publish } = await startChat()
+      const malformed = [
+        'plain text',
+        'null',
+        '{}',
+        '{"text":{"a":1}}',
+        messageOf('x'.repeat(1001)),
+      ]
+      const open = await openChat(browser(), port, 'cleo')
+      await open.page.getByText('No messages yet.').waitFor()
+      for (const room of ['general', 'launch'])
+        await publish(room, ...malformed, messageOf('Valid'))
+      const later = await openChat(browser(), port, 'cleo')
 
-    for (const cleo of [open, later]) {
-      await cleo.expectMessages('System: Valid')
-      await cleo.expectRooms('# general', '# launch 1')
-      await expect
-        .poll(() => cleo.complaints, PATIENCE)
-        .toEqual([...malformed, ...malformed].map(() => expect.stringContaining('DecodeError')))
-    }
-  })
+      for (const cleo of [open, later]) {
+        await cleo.expectMessages('System: Valid')
+        await cleo.expectRooms('# general', '# launch 1')
+        await expect
+          .poll(() => cleo.complaints, PATIENCE)
+          .toEqual([...malformed, ...malformed].map(() => expect.stringContaining('DecodeError')))
+      }
+    },
+  )
 
   test('is not live while the rooms fail to load, and loads them again by itself or on request', async () => {
     const { port } = await startChat()

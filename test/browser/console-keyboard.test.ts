@@ -4,6 +4,7 @@ import { text } from 'node:stream/consumers'
 import type { Locator, Page } from 'playwright-core'
 import { afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
 import { folderWith } from '../support/folder.ts'
+import { variant } from '../support/variants.ts'
 import { Bed } from './bed.ts'
 import { describeInChromium, resetPage } from './chromium.ts'
 import { ADMIN, ConsolePage, MEMBER } from './console-page.ts'
@@ -91,7 +92,7 @@ describeInChromium('the console by keyboard alone', (browser) => {
     await grid().getByText('AUTH', { exact: true }).waitFor()
   })
 
-  test('a chart, the help, the command log, a gateway and INFO are read', async () => {
+  variant('a chart, the help, the command log, a gateway and INFO are read', async () => {
     await reach(page.getByRole('slider').first(), '')
     expect(await page.locator(':focus').getAttribute('aria-valuetext')).toContain('delivered 0')
     await press('Commands')
@@ -146,7 +147,7 @@ describeInChromium('the console by keyboard alone', (browser) => {
     expect(await ada.closed).toMatchObject({ code: 4403 })
   })
 
-  test('the current row stays the same connection while the list changes', async () => {
+  variant('the current row stays the same connection while the list changes', async () => {
     const ada = await bed.subscribe('ada', 'news:sport')
     await bed.subscribe('bob', 'news:sport')
     await bed.subscribe('eve', 'news:sport')
@@ -161,7 +162,7 @@ describeInChromium('the console by keyboard alone', (browser) => {
     expect(await activeRow().textContent()).toContain('jwt:bob')
   })
 
-  test('links lead from a channel to a subject, who is asked about and cut off', async () => {
+  variant('links lead from a channel to a subject, who is asked about and cut off', async () => {
     const ada = await bed.subscribe('ada', 'news:sport')
     await jump('c', 'channels')
     await console.row('news:sport').waitFor()
@@ -180,7 +181,7 @@ describeInChromium('the console by keyboard alone', (browser) => {
     await console.waitFor('notice', 'jwt:ada is signed out')
   })
 
-  test('a revocation is previewed, made, undone, and found in the audit', async () => {
+  variant('a revocation is previewed, made, undone, and found in the audit', async () => {
     const ada = await bed.subscribe('ada', 'news:sport')
     await jump('r', 'revocations')
     await reach(field('Subject'), 'ada')
@@ -225,7 +226,7 @@ describeInChromium('the console by keyboard alone', (browser) => {
     await bed.subscribe('ada', 'typing:ada')
   })
 
-  test('a role is cloned and deleted, a user made and tried, and the file saved', async () => {
+  variant('a role is cloned and deleted, a user made and tried, and the file saved', async () => {
     await jump('u', 'users')
     await openOnly('member')
     await press('Clone')
@@ -255,37 +256,40 @@ describeInChromium('the console by keyboard alone', (browser) => {
     await console.waitFor('dry-run', 'OK')
   })
 
-  test('a channel is tailed and published to; the tail is expanded, filtered, exported and stopped', async () => {
-    await bed.subscribe('ada', 'news:sport')
-    await jump('c', 'channels')
-    await press('Tail news:sport')
-    await console.waitFor('tail-status', 'Listening')
-    await jump('p', 'publish')
-    await reach(field('Name'), 'news:sport')
-    await reach(field('Message'), '{"goals":2}')
-    await press('Publish')
-    await jump('t', 'tail')
-    await press('JSON')
-    await console.waitFor('message', '"goals": 2')
-    await bed.publish('news:sport', `${'word '.repeat(200)}the end`)
-    await press('Show more')
-    await console.waitFor('message', 'the end')
-    await press('Resume (0 new)')
-    await page.keyboard.type('/goals')
-    const [download] = await Promise.all([page.waitForEvent('download'), press('Export')])
-    expect(JSON.parse(await text(await download.createReadStream()))).toMatchObject({
-      payload: '{"goals":2}',
-    })
-    await press('Clear')
-    await page.getByText('No messages.').waitFor()
-    await press('Stop')
-    await console.button('Listen').waitFor()
-    await reach(field('Type'), 'S')
-    await retype(field('Name'), 'jobs\n')
-    await console.waitFor('tail-status', 'Listening to shard jobs')
-  })
+  variant(
+    'a channel is tailed and published to; the tail is expanded, filtered, exported and stopped',
+    async () => {
+      await bed.subscribe('ada', 'news:sport')
+      await jump('c', 'channels')
+      await press('Tail news:sport')
+      await console.waitFor('tail-status', 'Listening')
+      await jump('p', 'publish')
+      await reach(field('Name'), 'news:sport')
+      await reach(field('Message'), '{"goals":2}')
+      await press('Publish')
+      await jump('t', 'tail')
+      await press('JSON')
+      await console.waitFor('message', '"goals": 2')
+      await bed.publish('news:sport', `${'word '.repeat(200)}the end`)
+      await press('Show more')
+      await console.waitFor('message', 'the end')
+      await press('Resume (0 new)')
+      await page.keyboard.type('/goals')
+      const [download] = await Promise.all([page.waitForEvent('download'), press('Export')])
+      expect(JSON.parse(await text(await download.createReadStream()))).toMatchObject({
+        payload: '{"goals":2}',
+      })
+      await press('Clear')
+      await page.getByText('No messages.').waitFor()
+      await press('Stop')
+      await console.button('Listen').waitFor()
+      await reach(field('Type'), 'S')
+      await retype(field('Name'), 'jobs\n')
+      await console.waitFor('tail-status', 'Listening to shard jobs')
+    },
+  )
 
-  test('a token and a connection are explained, and Escape leaves a field', async () => {
+  variant('a token and a connection are explained, and Escape leaves a field', async () => {
     await bed.subscribe('ada', 'news:sport')
     await jump('i', 'tokens')
     await reach(field('Token'), '')
@@ -299,7 +303,7 @@ describeInChromium('the console by keyboard alone', (browser) => {
     await jump('o', 'overview')
   })
 
-  test('a directive is set, the counters are reset, and a failure is dismissed', async () => {
+  variant('a directive is set, the counters are reset, and a failure is dismissed', async () => {
     await jump('f', 'configuration')
     await openOnly('acllog-max-len')
     await focused(field('Value')).waitFor()

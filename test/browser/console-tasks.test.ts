@@ -2,6 +2,7 @@ import { text } from 'node:stream/consumers'
 import type { Locator, Page } from 'playwright-core'
 import { afterEach, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest'
 import { hasInvisible } from '../../shared/base/words.ts'
+import { variant } from '../support/variants.ts'
 import { Bed } from './bed.ts'
 import { describeInChromium, resetPage } from './chromium.ts'
 import { ADMIN, ConsolePage, MEMBER, openConsole } from './console-page.ts'
@@ -59,7 +60,7 @@ describeInChromium("an operator's tasks in the console", (browser) => {
     await card('Recent denials').getByRole('link', { name: 'billing' }).waitFor()
   })
 
-  test('a ban is found behind many sign-outs', async () => {
+  variant('a ban is found behind many sign-outs', async () => {
     await bed.command('TOKEN', 'REVOKE', 'SUB', 'ada', 'HARD', 'PERSIST', 'REASON', 'spam')
     for (let at = 0; at < 1_000; at++) await bed.command('TOKEN', 'REVOKE', 'SUB', `u${at}`)
     await open('revocations')
@@ -74,51 +75,57 @@ describeInChromium("an operator's tasks in the console", (browser) => {
     await page.getByText('spam').waitFor()
   })
 
-  test('links lead from a busy channel to its subscriber, whose tokens are revoked', async () => {
-    const ada = await bed.subscribe('ada', 'news:sport')
-    const ticking = setInterval(() => bed.terminal.command('PUBLISH', 'news:sport', 'tick'), 200)
-    try {
-      await console.logIn()
-      await link('news:sport').click()
-      await console.waitFor('tiles', /Messages[1-9]/)
-      await console.waitFor('tail-rate', /^[1-9]/)
-    } finally {
-      clearInterval(ticking)
-    }
-    await field('Message').fill('from the page')
-    await console.button('Publish').click()
-    await console.waitFor('message', 'from the page')
-    await link('jwt:ada').click()
-    await console.waitFor('explanation', '&user:ada:*')
-    expect(bed.server.core.registry.countOf('channel', 'news:sport')).toBe(1)
-    await console.button('Sign out').click()
-    await page.getByTestId('confirm').click()
-    expect(await ada.closed).toMatchObject({ code: 4403 })
-    await card('Revocations').getByRole('link', { name: 'ada' }).waitFor()
-    expect(console.complaints).toEqual([])
-  })
+  variant(
+    'links lead from a busy channel to its subscriber, whose tokens are revoked',
+    async () => {
+      const ada = await bed.subscribe('ada', 'news:sport')
+      const ticking = setInterval(() => bed.terminal.command('PUBLISH', 'news:sport', 'tick'), 200)
+      try {
+        await console.logIn()
+        await link('news:sport').click()
+        await console.waitFor('tiles', /Messages[1-9]/)
+        await console.waitFor('tail-rate', /^[1-9]/)
+      } finally {
+        clearInterval(ticking)
+      }
+      await field('Message').fill('from the page')
+      await console.button('Publish').click()
+      await console.waitFor('message', 'from the page')
+      await link('jwt:ada').click()
+      await console.waitFor('explanation', '&user:ada:*')
+      expect(bed.server.core.registry.countOf('channel', 'news:sport')).toBe(1)
+      await console.button('Sign out').click()
+      await page.getByTestId('confirm').click()
+      expect(await ada.closed).toMatchObject({ code: 4403 })
+      await card('Revocations').getByRole('link', { name: 'ada' }).waitFor()
+      expect(console.complaints).toEqual([])
+    },
+  )
 
-  test('connections are filtered by role, transport and issuer, uncut, and revoked', async () => {
-    const session = await bed.subscribe('7c9e6679-7425-40de-944b-e07fc1f90ae7', 'news:sport')
-    await open('users')
-    expect(await console.row('role:member').textContent()).not.toContain('off')
-    await console.row('role:member').getByRole('link', { name: '1' }).click()
-    await page.getByText('1 of 3').waitFor()
-    const cut = `[...document.querySelectorAll('[role=gridcell], small')].filter((cell) => cell.scrollWidth > cell.clientWidth).map((cell) => cell.textContent)`
-    expect(await page.evaluate(cut)).toEqual([])
-    await field('Filter by role').selectOption('')
-    await field('Filter by transport').selectOption('tcp')
-    await console.row('1').waitFor()
-    await console.button('Expires').waitFor({ state: 'detached' })
-    await field('Filter by transport').selectOption('websocket')
-    await page.getByText('2 of 3').waitFor()
-    await field('Filter by issuer').selectOption('default')
-    await page.getByText('1 of 3').waitFor()
-    await field('Select all shown rows').check()
-    await console.button('Sign out selected').click()
-    await page.getByTestId('confirm').click()
-    expect(await session.closed).toMatchObject({ code: 4403 })
-  })
+  variant(
+    'connections are filtered by role, transport and issuer, uncut, and revoked',
+    async () => {
+      const session = await bed.subscribe('7c9e6679-7425-40de-944b-e07fc1f90ae7', 'news:sport')
+      await open('users')
+      expect(await console.row('role:member').textContent()).not.toContain('off')
+      await console.row('role:member').getByRole('link', { name: '1' }).click()
+      await page.getByText('1 of 3').waitFor()
+      const cut = `[...document.querySelectorAll('[role=gridcell], small')].filter((cell) => cell.scrollWidth > cell.clientWidth).map((cell) => cell.textContent)`
+      expect(await page.evaluate(cut)).toEqual([])
+      await field('Filter by role').selectOption('')
+      await field('Filter by transport').selectOption('tcp')
+      await console.row('1').waitFor()
+      await console.button('Expires').waitFor({ state: 'detached' })
+      await field('Filter by transport').selectOption('websocket')
+      await page.getByText('2 of 3').waitFor()
+      await field('Filter by issuer').selectOption('default')
+      await page.getByText('1 of 3').waitFor()
+      await field('Select all shown rows').check()
+      await console.button('Sign out selected').click()
+      await page.getByTestId('confirm').click()
+      expect(await session.closed).toMatchObject({ code: 4403 })
+    },
+  )
 
   test('a clone has the grants of its original, and cannot take a name that exists', async () => {
     await open('users?name=role:member')
@@ -214,7 +221,7 @@ describeInChromium("an operator's tasks in the console", (browser) => {
     expect(await field('Token').inputValue()).toBe('')
   })
 
-  test('directives that differ from their default come first', async () => {
+  variant('directives that differ from their default come first', async () => {
     await bed.command('CONFIG', 'SET', 'ws-max-message-out', '1mb')
     await open('configuration')
     const place = async (name: string): Promise<number> =>
@@ -225,14 +232,14 @@ describeInChromium("an operator's tasks in the console", (browser) => {
     )
   })
 
-  test('a view whose code is gone says so', async () => {
+  variant('a view whose code is gone says so', async () => {
     await page.route('**/assets/health-*', (route) => route.abort())
     await console.logIn()
     await page.getByRole('navigation').getByRole('link', { name: 'Health' }).click()
     await page.getByText('This view could not be loaded.').waitFor()
   })
 
-  test('findings and charts do not wait for the whole history', async () => {
+  variant('findings and charts do not wait for the whole history', async () => {
     await bed.command('AUTH', 'admin', 'guess')
     // A WebSocket route cannot be removed from the shared page.
     const own = await openConsole(browser(), bed.server)
@@ -251,7 +258,7 @@ describeInChromium("an operator's tasks in the console", (browser) => {
     await own.waitFor('tiles', /– in 15 min.*Connections2/)
   })
 
-  test('the editor shows a change made meanwhile, which a save would undo', async () => {
+  variant('the editor shows a change made meanwhile, which a save would undo', async () => {
     await open('users?name=role:member')
     await field('Channels').last().fill('typing:{sub} chat')
     await bed.command('ACL', 'SETUSER', 'role:member', '(+subscribe &alerts)')
@@ -260,13 +267,13 @@ describeInChromium("an operator's tasks in the console", (browser) => {
     expect(await page.getByTestId('confirm').count()).toBe(0)
   })
 
-  test('revocations that may not be listed are not reported as none', async () => {
+  variant('revocations that may not be listed are not reported as none', async () => {
     await bed.command('ACL', 'SETUSER', 'admin', '-token|revocations')
     await open('revocations')
     await page.getByRole('grid').getByText('Not loaded.').waitFor()
   })
 
-  test('a message in JSON is sent as typed, and not at all if it is malformed', async () => {
+  variant('a message in JSON is sent as typed, and not at all if it is malformed', async () => {
     const ada = await bed.subscribe('ada', 'news:sport')
     await open('publish')
     await field('Name').fill('news:sport')

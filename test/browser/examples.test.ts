@@ -4,6 +4,7 @@ import { connectRaw } from '../support/wire/resp-client.ts'
 import { startServer, TEST_AUDIENCE, TEST_ISSUER, TEST_SECRET } from '../support/server.ts'
 import { TcpProxy } from '../support/topologies/tcp-proxy.ts'
 import { untilEnd } from '../support/until-end.ts'
+import { variant } from '../support/variants.ts'
 import {
   ask,
   expectToCancel,
@@ -59,7 +60,7 @@ describeInChromium('the streamed answer in Chromium', (browser) => {
     await expect.poll(history, PATIENCE).toContain(word)
   }
 
-  test('shows one whole answer after 5 s offline', async () => {
+  variant('shows one whole answer after 5 s offline', async () => {
     const { port, respPort, streamUntil, streamRest } = await startAnswer()
     const proxy = await untilEnd(TcpProxy.start(port))
     const { page } = await openPage(browser(), proxy.port)
@@ -123,7 +124,7 @@ describeInChromium('the streamed answer in Chromium', (browser) => {
     await expectToCancel(browser(), await startAnswer())
   })
 
-  test('reports a killed producer, and keeps the text so far', async () => {
+  variant('reports a killed producer, and keeps the text so far', async () => {
     const { port, kill } = await startAnswer((await startDeployment()).variables)
     const { page } = await openPage(browser(), port)
     await ask(page)

@@ -1,5 +1,6 @@
 import type { BrowserContext, Page } from 'playwright-core'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { variants } from '../support/variants.ts'
 import { Bed } from './bed.ts'
 import { describeInChromium } from './chromium.ts'
 import { inPage, openClient, openWindow, SHARING } from './client-page.ts'
@@ -47,7 +48,7 @@ describeInChromium('the state of a user with several tabs', (browser) => {
     await page.evaluate(`client.call('PING')`)
   }
 
-  describe.each(SHARING)('with %s', (_name, options) => {
+  describe.each(variants(SHARING, (_, at) => at === 1))('with %s', (_name, options) => {
     test('a state with ttlMs clears itself after its tab is closed', async () => {
       const [typist, other] = [await join(options), await join(options)]
       await typist.evaluate(`room.setState('typing', { ttlMs: 2500 })`)

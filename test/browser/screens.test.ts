@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto'
 import type { Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { connectRaw } from '../support/wire/resp-client.ts'
+import { variant, variants } from '../support/variants.ts'
 import { startAnswer } from './answer-page.ts'
 import { Bed } from './bed.ts'
 import { describeInChromium } from './chromium.ts'
@@ -240,7 +241,7 @@ describeInChromium('the screens', (browser) => {
     ],
   ]
 
-  test.each(RESULTS)('%s states what applies after %s', async (name, _, step) => {
+  test.each(variants(RESULTS))('%s states what applies after %s', async (name, _, step) => {
     const tab = await open(name)
     await step(tab.page, tab)
     expect(await textOf(tab.page)).not.toMatch(INTERNAL)
@@ -444,18 +445,21 @@ describeInChromium('the screens', (browser) => {
     ],
   ]
 
-  test.each(FAILURES)('%s explains %s in a sentence, until it ends', async (name, cause, row) => {
-    const tab = await open(name)
-    const end = await row.begin(tab.page, tab)
-    await row.act(tab.page, tab)
-    await see(tab.page, row.sentence)
-    expect(await textOf(tab.page)).not.toMatch(INTERNAL)
-    await screenshots(tab.page, `${name}-${cause.split(' ')[1]}`)
-    await end()
-    await poll(() => textOf(tab.page)).not.toContain(row.sentence)
-    expect(await textOf(tab.page)).toContain(row.remains ?? '')
-    expect(await textOf(tab.page)).not.toMatch(INTERNAL)
-  })
+  test.each(variants(FAILURES))(
+    '%s explains %s in a sentence, until it ends',
+    async (name, cause, row) => {
+      const tab = await open(name)
+      const end = await row.begin(tab.page, tab)
+      await row.act(tab.page, tab)
+      await see(tab.page, row.sentence)
+      expect(await textOf(tab.page)).not.toMatch(INTERNAL)
+      await screenshots(tab.page, `${name}-${cause.split(' ')[1]}`)
+      await end()
+      await poll(() => textOf(tab.page)).not.toContain(row.sentence)
+      expect(await textOf(tab.page)).toContain(row.remains ?? '')
+      expect(await textOf(tab.page)).not.toMatch(INTERNAL)
+    },
+  )
 
   /** `finish` gets the text to the server after the reload. */
   const UNSENT: Rows<{
@@ -510,7 +514,7 @@ describeInChromium('the screens', (browser) => {
     },
   )
 
-  test('the board covers no card with a new one, and says when it is full', async () => {
+  variant('the board covers no card with a new one, and says when it is full', async () => {
     const { page } = await openCuttable(browser(), (await startSite('board')).port, '/')
     await button(page, 'Choose a name').waitFor()
     for (let at = 0; (await page.getByRole('alert').count()) === 0; at++) {

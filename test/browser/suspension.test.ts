@@ -1,5 +1,6 @@
 import type { Browser, BrowserContext, Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import { variants } from '../support/variants.ts'
 import { Bed } from './bed.ts'
 import { allowSlowTabsWorker, launchSuspendingChromium } from './chromium.ts'
 import { inPage, openClient, SHARING } from './client-page.ts'
@@ -84,7 +85,7 @@ describe.each([
   ['in the back/forward cache', cache],
   ['that is frozen', freeze],
 ])('a page %s', (_where, suspend) => {
-  test.each(SHARING)(
+  test.each(variants(SHARING, (_, at) => at === 1))(
     'leaves its room, and resumes without a gap, with %s',
     async (_name, options) => {
       const page = await join(options)

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { openOracle } from '../support/oracle/oracle.ts'
 import { escapeBytes } from '../support/oracle/transcript.ts'
+import { RUNS_ALL_VARIANTS } from '../support/variants.ts'
 import { Pair } from './differential.ts'
 import { generatePieces } from './fuzz-bytes.ts'
 import { describeDifference, FuzzPlayer } from './fuzz-player.ts'
@@ -11,8 +12,8 @@ const oracle = await openOracle()
 
 const STEPS = 40
 
-/** `RESPCAST_FUZZ_SEEDS=1..2000` plays these seeds instead of the first 50. */
-const [, first = '1', last = '50'] =
+/** `RESPCAST_FUZZ_SEEDS=1..2000` plays these seeds instead of the first few. */
+const [, first = '1', last = RUNS_ALL_VARIANTS ? '50' : '10'] =
   /^(\d+)\.\.(\d+)$/.exec(process.env['RESPCAST_FUZZ_SEEDS'] ?? '') ?? []
 const FIRST = Number(first)
 const LAST = Number(last)

@@ -889,7 +889,7 @@ describe('docs/guides/troubleshooting.md', () => {
     expect(ENTRIES.map(({ title }) => title)).toEqual(Object.keys(CAUSES))
   })
 
-  it.each(variants(ENTRIES, (_, at) => at % 5 === 0))(
+  it.each(variants(ENTRIES, (_, at) => at % 15 === 0))(
     'quotes the real output: $title',
     async ({ title, body, claims }) => {
       expect(claims).toHaveLength(body.split(' shows ').length - 1)
@@ -897,7 +897,7 @@ describe('docs/guides/troubleshooting.md', () => {
     },
   )
 
-  it.each(variants(SELF_EXPLANATORY, (_, at) => at % 5 === 0))(
+  it.each(variants(SELF_EXPLANATORY, (_, at) => at % 15 === 0))(
     'needs no entry, because the output names the remedy: $title',
     async (problem) => {
       await expectOutputs(problem)

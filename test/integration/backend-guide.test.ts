@@ -9,7 +9,6 @@ import { freePort } from '../support/network/free-port.ts'
 import { ROOT } from '../support/process.ts'
 import { TSC } from '../support/programs/tsc.ts'
 import { eventually } from '../support/upstream/real-fleet.ts'
-import { variant } from '../support/variants.ts'
 import {
   outputOf,
   PAGE,
@@ -64,7 +63,7 @@ describe(`${PAGE} in JavaScript`, () => {
   testOperations(javascript)
   testPrograms(javascript)
 
-  variant('issues tokens whose messages the hook changes or rejects', async () => {
+  test('issues tokens whose messages the hook changes or rejects', async () => {
     const project = await startProject({ hookPort: await freePort() })
     const minted = await outputOf(
       javascript.start(project, 'Mint a token yourself', { after: 'console.log(token)' }),
@@ -112,7 +111,7 @@ describe(`${PAGE} in JavaScript`, () => {
     expect([stdout.toString(), status]).toEqual(['', 0])
   })
 
-  variant('issues a token and signs out in the plugin', async () => {
+  test('issues a token and signs out in the plugin', async () => {
     const { cwd, server } = await startProject()
     server.child.kill()
     await server.ended

@@ -4,10 +4,11 @@ import { ask } from '../support/wire/ask.ts'
 import { connectPages, PAGE_TRANSPORTS } from '../support/client/fallback-client.ts'
 import { opener } from '../support/wire/opened.ts'
 import { record } from '../unit/web/client/support/fake-server.ts'
+import { variants } from '../support/variants.ts'
 
 const open = opener()
 
-describe.each(PAGE_TRANSPORTS)('pages over %s', (transport) => {
+describe.each(variants(PAGE_TRANSPORTS))('pages over %s', (transport) => {
   test.each([
     ['close', 'room:1', 'NOPERM', 2],
     ['close', 'room:*', 'NOPERM', 4],

@@ -7,7 +7,6 @@ import { folderWith } from '../support/folder.ts'
 import { ROOT } from '../support/process.ts'
 import { run } from '../support/programs/packaged.ts'
 import { TSC } from '../support/programs/tsc.ts'
-import { variants } from '../support/variants.ts'
 
 const project = folderWith({}, afterAll)
 beforeAll(() => {
@@ -24,13 +23,9 @@ beforeAll(() => {
     cpSync(join(ROOT, path), join(installed, path), { recursive: true })
 })
 
-// The gate compiles each application in one of the three formats.
-test.each(variants(CASES, (_, at) => at % 3 === Math.floor(at / 3) % 3))(
-  'the results of %s have declarations in %s',
-  async (name, format) => {
-    await expect(emitDeclarations(project, TSC, name, format)).resolves.toBeUndefined()
-  },
-)
+test.each(CASES)('the results of %s have declarations in %s', async (name, format) => {
+  await expect(emitDeclarations(project, TSC, name, format)).resolves.toBeUndefined()
+})
 
 const { exports } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
 const ENTRIES = Object.keys(exports)

@@ -37,88 +37,93 @@ export function streamSizes(startUpstream?: () => Promise<string>): void {
     ...TARGETS,
     ...(startUpstream && { upstream: ({ upstream }) => nodeRedis({ respUrl: upstream }) }),
   }
-  describe.each(
-    variants(
-      Object.entries(targets),
-      ([name]) => name === (startUpstream ? 'upstream' : 'respcast/backend'),
-    ),
-  )('through %s', (name, targetOf) => {
-    test.each([
-      ['3.2 MB', '4mb', [text(3.2e6)], 'end', 'end', 'done'],
-      [
-        'multi-byte text',
-        '4mb',
-        ['語😀"\n'.repeat(30_000), 'b', { a: 'é'.repeat(40_000) }],
-        'end',
-        'end',
-        'done',
-      ],
-      ['3.2 MB in base64', '4mb', [text(4.27e6)], 'end', EXPIRED, REJECTED],
-      ['three chunks in a row', '1mb', [text(4e5), text(4e5), text(4e5)], 'end', EXPIRED, REJECTED],
-      [
-        'chunks of one frame each',
-        '100kb',
-        [text(4e4), text(4e4), text(4e4)],
-        'end',
-        EXPIRED,
-        'warned',
-      ],
-      ['one frame', '16kb', [text(2e4)], 'ERR_STREAM_GAP', EXPIRED, 'warned'],
-      ['3.2 MB, by default', '4mb', [text(3.2e6)], 'end', 'end', 'done'],
-      [
-        '3.2 MB in base64, by default',
-        '4mb',
-        [text(4.27e6)],
-        name === 'respcast/backend' ? 'end' : 'ERR_STREAM_GAP',
-        EXPIRED,
-        REJECTED,
-      ],
-    ])('%s under bytes %s', async (title, bytes, chunks, live, late, producer) => {
-      const split = title.endsWith('by default') ? undefined : true
-      const warn = vi.spyOn(console, 'warn').mockReturnValue()
-      onTestFinished(() => warn.mockRestore())
-      const upstream = await startUpstream?.()
-      const [app, respPort, source] = [hostApplication(), await freePort(), manualSource()]
-      await embedIn(app, {
-        directives: {
-          ...backendDirectives(),
-          ...(upstream && { upstream }),
-          port: respPort,
-          history: `answer:* count 20000 bytes ${bytes}`,
-          ...(split && { 'ws-max-message-out': '64kb' }),
-        },
-      })
-      const { port } = await serve(app)
-      const target = await targetOf({
-        app,
-        port,
-        upstream,
-        respUrl: `redis://127.0.0.1:${respPort}`,
-      })
-      const gateway = name === 'upstream' ? app.respcast : undefined
-      const handle = await publishStream(target, 'answer:9', source.chunks, { gateway, split })
-      const read = () =>
-        CLIENTS.map(([, connect]) => {
-          const client = connect(`ws://127.0.0.1:${port}/ws`, { token: TOKEN })
-          onTestFinished(() => client.close())
-          return watch(readStream(client, handle))
+  describe.each(variants(Object.entries(targets), ([name]) => name === 'respcast/backend'))(
+    'through %s',
+    (name, targetOf) => {
+      test.each([
+        ['3.2 MB', '4mb', [text(3.2e6)], 'end', 'end', 'done'],
+        [
+          'multi-byte text',
+          '4mb',
+          ['語😀"\n'.repeat(30_000), 'b', { a: 'é'.repeat(40_000) }],
+          'end',
+          'end',
+          'done',
+        ],
+        ['3.2 MB in base64', '4mb', [text(4.27e6)], 'end', EXPIRED, REJECTED],
+        [
+          'three chunks in a row',
+          '1mb',
+          [text(4e5), text(4e5), text(4e5)],
+          'end',
+          EXPIRED,
+          REJECTED,
+        ],
+        [
+          'chunks of one frame each',
+          '100kb',
+          [text(4e4), text(4e4), text(4e4)],
+          'end',
+          EXPIRED,
+          'warned',
+        ],
+        ['one frame', '16kb', [text(2e4)], 'ERR_STREAM_GAP', EXPIRED, 'warned'],
+        ['3.2 MB, by default', '4mb', [text(3.2e6)], 'end', 'end', 'done'],
+        [
+          '3.2 MB in base64, by default',
+          '4mb',
+          [text(4.27e6)],
+          name === 'respcast/backend' ? 'end' : 'ERR_STREAM_GAP',
+          EXPIRED,
+          REJECTED,
+        ],
+      ])('%s under bytes %s', async (title, bytes, chunks, live, late, producer) => {
+        const split = title.endsWith('by default') ? undefined : true
+        const warn = vi.spyOn(console, 'warn').mockReturnValue()
+        onTestFinished(() => warn.mockRestore())
+        const upstream = await startUpstream?.()
+        const [app, respPort, source] = [hostApplication(), await freePort(), manualSource()]
+        await embedIn(app, {
+          directives: {
+            ...backendDirectives(),
+            ...(upstream && { upstream }),
+            port: respPort,
+            history: `answer:* count 20000 bytes ${bytes}`,
+            ...(split && { 'ws-max-message-out': '64kb' }),
+          },
         })
-      async function expectOutcome(readers: ReturnType<typeof read>, outcome: string) {
-        for (const seen of await Promise.all(readers.map(({ settled }) => settled))) {
-          const isWhole = isDeepStrictEqual(seen.chunks, ['a', ...chunks])
-          expect([seen.outcome, isWhole]).toEqual([outcome, outcome === 'end'])
+        const { port } = await serve(app)
+        const target = await targetOf({
+          app,
+          port,
+          upstream,
+          respUrl: `redis://127.0.0.1:${respPort}`,
+        })
+        const gateway = name === 'upstream' ? app.respcast : undefined
+        const handle = await publishStream(target, 'answer:9', source.chunks, { gateway, split })
+        const read = () =>
+          CLIENTS.map(([, connect]) => {
+            const client = connect(`ws://127.0.0.1:${port}/ws`, { token: TOKEN })
+            onTestFinished(() => client.close())
+            return watch(readStream(client, handle))
+          })
+        async function expectOutcome(readers: ReturnType<typeof read>, outcome: string) {
+          for (const seen of await Promise.all(readers.map(({ settled }) => settled))) {
+            const isWhole = isDeepStrictEqual(seen.chunks, ['a', ...chunks])
+            expect([seen.outcome, isWhole]).toEqual([outcome, outcome === 'end'])
+          }
         }
-      }
 
-      const readers = read()
-      source.write('a')
-      for (const seen of readers) await expect.poll(() => seen.chunks).toEqual(['a'])
-      source.write(...chunks)
-      source.end()
-      const code = await handle.done.catch((error) => error.code)
-      expect(code ?? (warn.mock.calls.length > 0 ? 'warned' : 'done')).toBe(producer)
-      await expectOutcome(readers, live)
-      await expectOutcome(read(), late)
-    })
-  })
+        const readers = read()
+        source.write('a')
+        for (const seen of readers) await expect.poll(() => seen.chunks).toEqual(['a'])
+        source.write(...chunks)
+        source.end()
+        const code = await handle.done.catch((error) => error.code)
+        expect(code ?? (warn.mock.calls.length > 0 ? 'warned' : 'done')).toBe(producer)
+        await expectOutcome(readers, live)
+        await expectOutcome(read(), late)
+      })
+    },
+  )
 }

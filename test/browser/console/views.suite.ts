@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { variants } from '../../support/variants.ts'
 import { operate } from './operator.ts'
 
 const QUERIES = { channel: '?name=room:9', subject: '?user=jwt:zoe' }
@@ -170,11 +171,16 @@ export function testViews(browser, serverOf) {
     }
   }, 180_000)
 
-  test.each([
-    ['a user without permissions', 'viewer', () => {}],
-    ['a server that rejects everything', 'admin', (link) => (link.isFailing = true)],
-    ['a lost connection', 'admin', (link) => link.cut()],
-  ])('no view shows an internal text to %s', async (_who, user, fail) => {
+  test.each(
+    variants(
+      [
+        ['a user without permissions', 'viewer', () => {}],
+        ['a server that rejects everything', 'admin', (link) => (link.isFailing = true)],
+        ['a lost connection', 'admin', (link) => link.cut()],
+      ],
+      (_, at) => at === 0,
+    ),
+  )('no view shows an internal text to %s', async (_who, user, fail) => {
     const { console, page, link, field } = await open({ user })
     const messages = () => page.locator('.problem, [role=alert], [role=status]').allInnerTexts()
     const names = await viewsOf(page)

@@ -4,7 +4,7 @@ import type { RunningServer } from '../../support/upstream/redis-servers.ts'
 import type { RecordedChannels } from './channels.ts'
 import { restoreKeys, shiftTimes, type DumpedKey } from './dump.ts'
 import type { RecordedPublish } from './publish-ids.ts'
-import { listFixtures, readFixture, releases } from './releases.ts'
+import { listFixtures, previousRelease, readFixture, releases } from './releases.ts'
 import type { Expected } from './state.ts'
 import { recordedDirectory } from './test-servers.ts'
 import { upstreamForTest } from './upstream.ts'
@@ -39,6 +39,11 @@ export function recordedGateways(): RecordedGateway[] {
         }
       }),
     )
+}
+
+/** The gate opens the default entries of every release, and the signed ones of the newest. */
+export function isInGate({ release, variant }: RecordedGateway): boolean {
+  return variant === 'unsigned' || release === previousRelease().name
 }
 
 /** Makes a temporary copy of its disk. */

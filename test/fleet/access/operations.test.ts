@@ -1,10 +1,14 @@
 /** @module-tag linux */
 import { operatedTasks, testTasks } from './tasks.suite.ts'
+import { variants } from '../../support/variants.ts'
 
-// Each task once, and each driver on gateways. The release tier runs every task through every driver, also with curl, in both setups.
+// The gate has one task for each driver. The release tier runs every task through every driver, also with curl, in both setups.
 const DRIVERS = ['command line', 'plugin', 'library'] as const
 
-const tasks = operatedTasks((index) => DRIVERS[index % DRIVERS.length])
-
-testTasks('gateways', tasks.slice(-DRIVERS.length))
-testTasks('standalone', tasks.slice(0, -DRIVERS.length))
+testTasks(
+  'gateways',
+  variants(
+    operatedTasks((index) => DRIVERS[index % DRIVERS.length]),
+    (_, at) => at >= 5,
+  ),
+)

@@ -5,6 +5,7 @@ import { freePort } from '../../support/network/free-port.ts'
 import { backendUser, commandWith, envOf } from '../../support/programs/command-env.ts'
 import { startServer } from '../../support/server.ts'
 import { startStandalone } from '../../support/topologies/standalone.ts'
+import { variants } from '../../support/variants.ts'
 
 async function startRedis() {
   const redis = await startStandalone()
@@ -70,43 +71,56 @@ test.each([
   })
 })
 
-test.each([
-  ['no upstream', { directives: { upstream: '' } }, /^FAILED +redis .*do not arrive/m],
-  ['no REDIS_URL', { redisUrl: () => '' }, /^FAILED +redis +REDIS_URL is not set/m],
-  ['an invalid REDIS_URL', { redisUrl: () => 'http://app:p@ss@x' }, /^FAILED +redis .*scheme/m],
-  ['sentinels', { redisUrl: () => 'redis+sentinel://127.0.0.1/a' }, /^FAILED +redis .*primary/m],
-  [
-    'a Redis that is down',
-    { redisUrl: async () => `redis://127.0.0.1:${await freePort()}` },
-    /^FAILED +redis .*ECONNREFUSED/m,
-  ],
-  [
-    'a wrong password',
-    { redisUrl: (url) => url.replace('//', '//app:wrong@') },
-    /^FAILED +redis .*WRONGPASS/m,
-  ],
-  [
-    'another Redis',
-    { redisUrl: async () => (await startRedis()).url },
-    /^FAILED +redis .*did not reach a page\n.*same Redis/m,
-  ],
-  ['a user without a page', { user: '8' }, /^FAILED +page +user 8 has no open page/m],
-  [
-    'an application that publishes nothing',
-    { published: ['/0.celeryev/worker.heartbeat'] },
-    /^FAILED +broadcast +nothing was published/m,
-  ],
-  [
-    'another prefix',
-    { published: ['shop:team:1'] },
-    /^FAILED +broadcast .*"shop:team:1", but the page subscribes to "team:1"/m,
-  ],
-  [
-    'a channel outside the ceiling',
-    { wanted: ['shop:1'], published: ['shop:1'] },
-    /^FAILED +page .*^FAILED +broadcast .*"shop:1", outside.*RESPCAST_CHANNELS/ms,
-  ],
-  ['a token without the channel', { wanted: [] }, /^FAILED +broadcast .*has no token for that/m],
-])('--trace names %s', async (_name, setup, line) => {
+test.each(
+  variants(
+    [
+      ['no upstream', { directives: { upstream: '' } }, /^FAILED +redis .*do not arrive/m],
+      ['no REDIS_URL', { redisUrl: () => '' }, /^FAILED +redis +REDIS_URL is not set/m],
+      ['an invalid REDIS_URL', { redisUrl: () => 'http://app:p@ss@x' }, /^FAILED +redis .*scheme/m],
+      [
+        'sentinels',
+        { redisUrl: () => 'redis+sentinel://127.0.0.1/a' },
+        /^FAILED +redis .*primary/m,
+      ],
+      [
+        'a Redis that is down',
+        { redisUrl: async () => `redis://127.0.0.1:${await freePort()}` },
+        /^FAILED +redis .*ECONNREFUSED/m,
+      ],
+      [
+        'a wrong password',
+        { redisUrl: (url) => url.replace('//', '//app:wrong@') },
+        /^FAILED +redis .*WRONGPASS/m,
+      ],
+      [
+        'another Redis',
+        { redisUrl: async () => (await startRedis()).url },
+        /^FAILED +redis .*did not reach a page\n.*same Redis/m,
+      ],
+      ['a user without a page', { user: '8' }, /^FAILED +page +user 8 has no open page/m],
+      [
+        'an application that publishes nothing',
+        { published: ['/0.celeryev/worker.heartbeat'] },
+        /^FAILED +broadcast +nothing was published/m,
+      ],
+      [
+        'another prefix',
+        { published: ['shop:team:1'] },
+        /^FAILED +broadcast .*"shop:team:1", but the page subscribes to "team:1"/m,
+      ],
+      [
+        'a channel outside the ceiling',
+        { wanted: ['shop:1'], published: ['shop:1'] },
+        /^FAILED +page .*^FAILED +broadcast .*"shop:1", outside.*RESPCAST_CHANNELS/ms,
+      ],
+      [
+        'a token without the channel',
+        { wanted: [] },
+        /^FAILED +broadcast .*has no token for that/m,
+      ],
+    ],
+    (_, at) => at === 0 || at === 1 || at === 2,
+  ),
+)('--trace names %s', async (_name, setup, line) => {
   expect(await trace(setup)).toMatchObject({ code: 1, output: expect.stringMatching(line) })
 })

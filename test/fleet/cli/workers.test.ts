@@ -273,34 +273,37 @@ describe('Workers', () => {
     await expect.poll(isNew, { interval: 200 }).toEqual([true, true])
   })
 
-  test('keep revocations when their number changes, even if the upstream loses them', async () => {
-    const group = await WorkerGroup.create(upstream.url, ['upstream-rejoin-wait 0'])
-    const tokens = [await tokenOf('ann'), await tokenOf('bob')]
-    const login = async (connection: LineConnection, token = ''): Promise<string> =>
-      (await connection.ask('AUTH', 'jwt', token)).join()
-    const restart = async (workers: number): Promise<void> => {
-      expect(await group.stop()).toBe(0)
-      await askNode(upstream.node, 'FLUSHALL')
-      await group.start(workers)
-    }
-    await group.start(1)
-    await revoke(await LineConnection.open(group.port), 'ann')
-    await restart(2)
-    const second = await group.connect(1)
-    await waitUntil('the second worker rejects the token', async () =>
-      /revoked/i.test(await login(await group.connect(1), tokens[0])),
-    )
-    await revoke(second, 'bob')
-    expect(readFileSync(group.path('1', 'token-audit.log'), 'utf8')).toContain('bob')
-    await waitUntil('the first worker rejects the token', async () =>
-      /revoked/i.test(await login(await group.connect(0), tokens[1])),
-    )
-    await restart(1)
-    expect(group.run.output()).not.toContain('removed worker')
-    for (const token of tokens) {
-      expect(await login(await LineConnection.open(group.port), token)).toMatch(/revoked/i)
-    }
-  })
+  variant(
+    'keep revocations when their number changes, even if the upstream loses them',
+    async () => {
+      const group = await WorkerGroup.create(upstream.url, ['upstream-rejoin-wait 0'])
+      const tokens = [await tokenOf('ann'), await tokenOf('bob')]
+      const login = async (connection: LineConnection, token = ''): Promise<string> =>
+        (await connection.ask('AUTH', 'jwt', token)).join()
+      const restart = async (workers: number): Promise<void> => {
+        expect(await group.stop()).toBe(0)
+        await askNode(upstream.node, 'FLUSHALL')
+        await group.start(workers)
+      }
+      await group.start(1)
+      await revoke(await LineConnection.open(group.port), 'ann')
+      await restart(2)
+      const second = await group.connect(1)
+      await waitUntil('the second worker rejects the token', async () =>
+        /revoked/i.test(await login(await group.connect(1), tokens[0])),
+      )
+      await revoke(second, 'bob')
+      expect(readFileSync(group.path('1', 'token-audit.log'), 'utf8')).toContain('bob')
+      await waitUntil('the first worker rejects the token', async () =>
+        /revoked/i.test(await login(await group.connect(0), tokens[1])),
+      )
+      await restart(1)
+      expect(group.run.output()).not.toContain('removed worker')
+      for (const token of tokens) {
+        expect(await login(await LineConnection.open(group.port), token)).toMatch(/revoked/i)
+      }
+    },
+  )
 
   test("end the command with one message if a later worker's port is in use", async () => {
     const group = await WorkerGroup.create(upstream.url)

@@ -6,6 +6,7 @@ import { opener } from '../../support/wire/opened.ts'
 import { respcast } from '../../support/process.ts'
 import { eventually, RealFleet, type Member } from '../../support/upstream/real-fleet.ts'
 import { askNode, waitUntil } from '../../support/topologies/ask-node.ts'
+import { variant } from '../../support/variants.ts'
 
 const open = opener()
 
@@ -269,7 +270,7 @@ test('a gateway whose aclfile cannot be written stays ready', async () => {
   expect(b.warnings(/acl-autosave no/)).toHaveLength(1)
 })
 
-test('the first gateway shares 300 roles of 500 channels', async () => {
+variant('the first gateway shares 300 roles of 500 channels', async () => {
   const fleet = await RealFleet.start()
   const channels = Array.from({ length: 500 }, (_, at) => `&tenant:some-room:${at}`).join(' ')
   const roles = Array.from({ length: 300 }, (_, at) => `user role:r${at} off ${channels}\n`)

@@ -157,26 +157,29 @@ variant('seven accounts cannot fill the upstream either', async () => {
   expect(site.application.failures).toBe(0)
 })
 
-test('guests cannot fill an upstream of which the application has most, with one key that expires', async () => {
-  const site = await start({}, 'volatile-lru')
-  for (let at = 0; site.application.peakShare < 0.83; at++) {
-    await site.redis.set(`data:${at}`, 'a'.repeat(100_000))
+variant(
+  'guests cannot fill an upstream of which the application has most, with one key that expires',
+  async () => {
+    const site = await start({}, 'volatile-lru')
+    for (let at = 0; site.application.peakShare < 0.83; at++) {
+      await site.redis.set(`data:${at}`, 'a'.repeat(100_000))
+      await site.write()
+    }
+    await site.redis.set('lock', 'a', 'EX', 3600)
+    const { isRejected } = await flood(
+      site,
+      () => '',
+      FLOODS['joins 100 rooms with 500 bytes of state'],
+    )
     await site.write()
-  }
-  await site.redis.set('lock', 'a', 'EX', 3600)
-  const { isRejected } = await flood(
-    site,
-    () => '',
-    FLOODS['joins 100 rooms with 500 bytes of state'],
-  )
-  await site.write()
-  expect([isRejected, site.application.failures, await site.redis.get('lock')]).toEqual([
-    true,
-    0,
-    'a',
-  ])
-  await openPage(site.url, site.route, 'ann').client.subscribe('room:ann', () => {}).ready
-})
+    expect([isRejected, site.application.failures, await site.redis.get('lock')]).toEqual([
+      true,
+      0,
+      'a',
+    ])
+    await openPage(site.url, site.route, 'ann').client.subscribe('room:ann', () => {}).ready
+  },
+)
 
 test('200 guests of one address join, set states and publish', async () => {
   const site = await start({ 'trusted-proxies': '127.0.0.1' })

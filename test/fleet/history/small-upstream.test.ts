@@ -16,14 +16,18 @@ async function fill(upstream, bytes) {
 }
 
 // `npm run measure -- churn` is the long form.
-test('short-lived channels leave room for the application, and their memory returns', async () => {
-  const load = { jobs: 30_000, seconds: 5, maxmemory: 10 * MB }
-  const { start, end, ...result } = await churnUpstream(onTestFinished, load)
-  expect(result).toMatchObject({ failedWrites: 0, recorded: load.jobs })
-  expect(result.log).toContain(`history-max-memory ${2 * MB} and publish-max-ids 4194`)
-  expect(result.log, 'a larger buffer would fill it').not.toContain('client-output-buffer-limit')
-  expect(end - start).toBeLessThan(2 * MB)
-}, 180_000)
+variant(
+  'short-lived channels leave room for the application, and their memory returns',
+  async () => {
+    const load = { jobs: 30_000, seconds: 5, maxmemory: 10 * MB }
+    const { start, end, ...result } = await churnUpstream(onTestFinished, load)
+    expect(result).toMatchObject({ failedWrites: 0, recorded: load.jobs })
+    expect(result.log).toContain(`history-max-memory ${2 * MB} and publish-max-ids 4194`)
+    expect(result.log, 'a larger buffer would fill it').not.toContain('client-output-buffer-limit')
+    expect(end - start).toBeLessThan(2 * MB)
+  },
+  180_000,
+)
 
 test('expired and evicted channels are a gap only for a page that missed a message', async () => {
   const fleet = await RealFleet.start()

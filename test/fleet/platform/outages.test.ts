@@ -163,9 +163,7 @@ async function startWorld(isStandalone = false, variables = {}) {
   return world
 }
 
-test.each(
-  variants(Object.keys(FAULTS), (name) => /^Redis is down|^the gateway is killed/.test(name)),
-)(
+test.each(variants(Object.keys(FAULTS), (name) => name.startsWith('Redis is down')))(
   'statuses are true, pages end equal to the database, and a ban holds: %s',
   { timeout: 180_000 },
   async (name) => {

@@ -235,7 +235,7 @@ describe('The ACL user that respcast upstream-user prints', () => {
     await eventually(async () => (await gateway.readiness()).body).toContain('needs +rpush)')
   })
 
-  test('may track presence, and denied commands are named', async () => {
+  variant('may track presence, and denied commands are named', async () => {
     const node = await Node.start()
     onTestFinished(() => node.stop())
     const directives = [
@@ -281,7 +281,7 @@ describe('The ACL user that respcast upstream-user prints', () => {
     await eventually(readiness).toMatch(/needs \+sadd\)|'sadd' command/)
   })
 
-  test('of a cluster may do what gateways do', async () => {
+  variant('of a cluster may do what gateways do', async () => {
     const cluster = await startStableCluster()
     onTestFinished(() => cluster.stop())
     const directives = await userOn(cluster.nodes, CLUSTER_RULES)

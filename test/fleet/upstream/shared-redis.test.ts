@@ -9,7 +9,7 @@ import { VARIABLES } from '../../support/platform/variables.ts'
 import { eventually } from '../../support/upstream/real-fleet.ts'
 import { startSharedRedis } from '../../support/upstream/shared-redis.ts'
 import { connectWebSocket } from '../../support/wire/resp-client.ts'
-import { variants } from '../../support/variants.ts'
+import { variant, variants } from '../../support/variants.ts'
 
 const MB = 1_048_576
 const NO_LOSS = { failedWrites: 0, evictedKeys: 0 }
@@ -116,7 +116,7 @@ test.each(
   },
 )
 
-test('an application that has grown since the last poll loses nothing to a flood', async () => {
+variant('an application that has grown since the last poll loses nothing to a flood', async () => {
   const redis = await startSharedRedis(onTestFinished, 16 * MB, 'volatile-lru')
   const site = await SERVERS.attach(redis.url)
   await redis.fillTo(0.85)

@@ -4,6 +4,7 @@ import { compile, createApplication, runCompiler } from '../../compatibility/sup
 import { folderWith } from '../../support/folder.ts'
 import { namedBlocks } from '../../support/manual/named-blocks.ts'
 import { ROOT } from '../../support/process.ts'
+import { variants } from '../../support/variants.ts'
 
 /** A line that ends in `// no` must not compile. */
 const marked = (program: string) => program.replaceAll(/^.*\/\/ no$/gm, '// @ts-expect-error\n$&')
@@ -249,7 +250,7 @@ test("attach takes Vite's and Hono's servers, and no application", async () => {
   await expect(compile(folder, ['usage.ts'])).resolves.toBeUndefined()
 })
 
-test.each(['board', 'orders'])('the %s example compiles', async (name) => {
+test.each(variants(['board', 'orders']))('the %s example compiles', async (name) => {
   await expect(runCompiler(join(ROOT, 'web/examples', name), ['-p', '.'])).resolves.toBeUndefined()
 })
 

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { MAX_REVOCATIONS } from '../../../../server/access/token/revoke/revocation.ts'
 import { NOW, revocationOrder } from '../../../support/token/tokens.ts'
+import { variant } from '../../../support/variants.ts'
 import { revocable } from '../../../unit/access/token/revoke/support.ts'
 
 function filled(count: number) {
@@ -11,7 +12,7 @@ function filled(count: number) {
   return { ...tested, table }
 }
 
-test('sign-outs at their limit leave room for all other revocations', async () => {
+variant('sign-outs at their limit leave room for all other revocations', async () => {
   const { token } = filled(MAX_REVOCATIONS)
   for (const line of ['SUB 42', 'JTI t', 'CHANNEL a FOR SUB 42 BEFORE NOW']) {
     expect(await token(`REVOKE ${line}`)).toContain('-TRYAGAIN too many')

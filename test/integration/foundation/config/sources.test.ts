@@ -22,6 +22,7 @@ import { valueWarnings } from '../../../../server/foundation/config/warnings/val
 import { parseValue } from '../../../../server/foundation/config/values.ts'
 import { folderWith } from '../../../support/folder.ts'
 import { VARIABLES } from '../../../support/platform/variables.ts'
+import { variants } from '../../../support/variants.ts'
 
 type Words = readonly string[]
 
@@ -185,23 +186,25 @@ function outcomeOf(directive: Directive, { load, isVerbatim }: Form, expected?: 
 }
 
 describe('every source gives the same value', () => {
-  test.each(DIRECTIVES.map((directive) => [directive.name, directive] as const))(
-    'of %s',
-    (name, directive) => {
-      const cwd = folderWith({ 'voilà.conf': INCLUDED.text })
-      const samples = samplesOf(directive)
-      const isDefault = (words: Words): boolean =>
-        words.join(' ') === defaultSetting(directive).text
-      // The default proves nothing, but a directive that rejects what it cannot honor may accept nothing else.
-      const telling = samples.filter((words) => directive.closes !== undefined || !isDefault(words))
-      expect(telling, `add a value that ${name} accepts to CANDIDATES`).not.toEqual([])
-      for (const words of samples) {
-        const [reference, ...forms] = formsOf(directive, words, cwd) as [Form, ...Form[]]
-        expect(reference.load).not.toThrow()
-        const expected = outcomeOf(directive, reference)
-        const outcomes = forms.map((form) => [form.label, outcomeOf(directive, form, expected)])
-        expect(outcomes).toEqual(forms.map(({ label }) => [label, expected]))
-      }
-    },
-  )
+  test.each(
+    variants(
+      DIRECTIVES.map((directive) => [directive.name, directive] as const),
+      ([, { type }], at) =>
+        DIRECTIVES.findIndex((each) => each.type === type) === at || at % 10 === 0,
+    ),
+  )('of %s', (name, directive) => {
+    const cwd = folderWith({ 'voilà.conf': INCLUDED.text })
+    const samples = samplesOf(directive)
+    const isDefault = (words: Words): boolean => words.join(' ') === defaultSetting(directive).text
+    // The default proves nothing, but a directive that rejects what it cannot honor may accept nothing else.
+    const telling = samples.filter((words) => directive.closes !== undefined || !isDefault(words))
+    expect(telling, `add a value that ${name} accepts to CANDIDATES`).not.toEqual([])
+    for (const words of samples) {
+      const [reference, ...forms] = formsOf(directive, words, cwd) as [Form, ...Form[]]
+      expect(reference.load).not.toThrow()
+      const expected = outcomeOf(directive, reference)
+      const outcomes = forms.map((form) => [form.label, outcomeOf(directive, form, expected)])
+      expect(outcomes).toEqual(forms.map(({ label }) => [label, expected]))
+    }
+  })
 })

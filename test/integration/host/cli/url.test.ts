@@ -16,6 +16,7 @@ import { callerAt } from '../../../support/upstream/gateway-on.ts'
 import { opener } from '../../../support/wire/opened.ts'
 import { respcast } from '../../../support/process.ts'
 import { rewritingProxy } from '../../../support/network/rewriting-proxy.ts'
+import { variants } from '../../../support/variants.ts'
 
 const open = opener()
 const directives = {
@@ -39,29 +40,32 @@ async function startTail(env: Env, ...args: string[]) {
   return tail
 }
 
-test.each(OPERATION_NAMES)('%s prints the same at a URL as over RESP', async (name) => {
-  const syntax = findSyntax(name) as Syntax
-  const [example = ''] = syntax.examples ?? []
-  const run = async (flag: string) => {
-    const command = (line: string) =>
-      commandWith({ RESPCAST_PASSWORD: PASSWORD }, `${line} ${flag}`)
-    if (name !== 'undo') return command(example)
-    await command('ban 42')
-    const [, id = ''] = /^(\S+) +ban /m.exec((await command('revocations')).output) ?? []
-    const outcome = await command(`undo ${id}`)
-    return { ...outcome, output: outcome.output.replace(id, '') }
-  }
-  const [local, far] = [await start(), await start()]
-  // Positions and times differ between servers.
-  const masked = (text: string) => text.replaceAll(/\d+-\d[\w:.-]*/g, '')
-  const expected = masked((await run(`--port ${local.port}`)).output)
-  const { output, ...rest } = await run(`--url ${far.url}`)
-  expect(masked(output)).toBe(expected)
-  expect(rest).toEqual({
-    code: 0,
-    errors: `respcast ${syntax.name}: using ${far.url} as backend\n`,
-  })
-})
+test.each(variants(OPERATION_NAMES, (_, at) => at % 4 === 0))(
+  '%s prints the same at a URL as over RESP',
+  async (name) => {
+    const syntax = findSyntax(name) as Syntax
+    const [example = ''] = syntax.examples ?? []
+    const run = async (flag: string) => {
+      const command = (line: string) =>
+        commandWith({ RESPCAST_PASSWORD: PASSWORD }, `${line} ${flag}`)
+      if (name !== 'undo') return command(example)
+      await command('ban 42')
+      const [, id = ''] = /^(\S+) +ban /m.exec((await command('revocations')).output) ?? []
+      const outcome = await command(`undo ${id}`)
+      return { ...outcome, output: outcome.output.replace(id, '') }
+    }
+    const [local, far] = [await start(), await start()]
+    // Positions and times differ between servers.
+    const masked = (text: string) => text.replaceAll(/\d+-\d[\w:.-]*/g, '')
+    const expected = masked((await run(`--port ${local.port}`)).output)
+    const { output, ...rest } = await run(`--url ${far.url}`)
+    expect(masked(output)).toBe(expected)
+    expect(rest).toEqual({
+      code: 0,
+      errors: `respcast ${syntax.name}: using ${far.url} as backend\n`,
+    })
+  },
+)
 
 test('a ban goes to RESPCAST_URL, and never to a local server with the same password', async () => {
   const [local, far] = [await start(), await start()]

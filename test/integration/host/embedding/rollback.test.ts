@@ -3,6 +3,7 @@ import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
 import { expect, test, vi } from 'vitest'
 import { workingFolder } from '../../../support/application/attached.ts'
+import { variants } from '../../../support/variants.ts'
 
 /** Makes every rename fail after so many. @returns A function that repairs the disk. */
 function breakDisk(renames) {
@@ -104,12 +105,17 @@ test('a further rollback has both bans, and its lift lasts', async () => {
   expect(await run(NEW)).toMatchObject({ banned: 'bob' })
 })
 
-test.each([
-  ['ban bob', 'bob', 0],
-  ['ban bob', 'bob', 1],
-  ['', '', 0],
-  ['', '', 1],
-])('a lift in a copy lasts, and nothing is doubled (%#)', async (step, banned, restarts) => {
+test.each(
+  variants(
+    [
+      ['ban bob', 'bob', 0],
+      ['ban bob', 'bob', 1],
+      ['', '', 0],
+      ['', '', 1],
+    ],
+    (_, at) => at === 0 || at === 9,
+  ),
+)('a lift in a copy lasts, and nothing is doubled (%#)', async (step, banned, restarts) => {
   const { run, copyOut } = application()
   await run(NEW, 'ban ann', 'publish news 1')
   copyOut()

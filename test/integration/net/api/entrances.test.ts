@@ -17,6 +17,7 @@ import {
   hostApplication,
   hostDirectives,
 } from '../../../support/application/host-application.ts'
+import { variants } from '../../../support/variants.ts'
 
 const optionsOf = () => ({
   log: silentLog(),
@@ -96,54 +97,57 @@ function valuesOf(argument, { type }, isRequired) {
   return [...always, [7], [['room:1', 'room:2']]]
 }
 
-describe.each(OPERATION_NAMES)('%s', (name) => {
-  const { input, example, positional } = operationOf(name)
-  const byPosition = (fields) => {
-    const options = Object.entries(fields).filter(([each]) => !positional.includes(each))
-    return [
-      ...positional.map((each) => fields[each]),
-      ...(options.length > 0 ? [Object.fromEntries(options)] : []),
-    ]
-  }
+describe.each(variants(OPERATION_NAMES, (name) => ['publish', 'recheck', 'ban'].includes(name)))(
+  '%s',
+  (name) => {
+    const { input, example, positional } = operationOf(name)
+    const byPosition = (fields) => {
+      const options = Object.entries(fields).filter(([each]) => !positional.includes(each))
+      return [
+        ...positional.map((each) => fields[each]),
+        ...(options.length > 0 ? [Object.fromEntries(options)] : []),
+      ]
+    }
 
-  test('has one outcome at every entrance, from before the start until after the close', async () => {
-    const reference = await ENTRANCES.http()
-    const entrances = await Promise.all(Object.values(ENTRANCES).map((open) => open()))
-    const expectSame = async (given, meant, rejected?) => {
-      for (const args of [[given], byPosition(given)]) {
-        const expected = rejected
-          ? expect.stringMatching(`^BADREQUEST (${rejected})`)
-          : await outcomeOf(reference.methods[name](meant))
-        const outcomes = await Promise.all(
-          entrances.map(({ methods }, at) =>
-            outcomeOf(methods[name](...(at === 1 ? [given] : args))),
-          ),
-        )
-        expect(outcomes, inspect(args)).toEqual(entrances.map(() => expected))
+    test('has one outcome at every entrance, from before the start until after the close', async () => {
+      const reference = await ENTRANCES.http()
+      const entrances = await Promise.all(Object.values(ENTRANCES).map((open) => open()))
+      const expectSame = async (given, meant, rejected?) => {
+        for (const args of [[given], byPosition(given)]) {
+          const expected = rejected
+            ? expect.stringMatching(`^BADREQUEST (${rejected})`)
+            : await outcomeOf(reference.methods[name](meant))
+          const outcomes = await Promise.all(
+            entrances.map(({ methods }, at) =>
+              outcomeOf(methods[name](...(at === 1 ? [given] : args))),
+            ),
+          )
+          expect(outcomes, inspect(args)).toEqual(entrances.map(() => expected))
+        }
       }
-    }
-    const early = expectSame(example, example)
-    for (const { listen } of entrances) await listen?.()
-    await early
-    for (const [argument, schema] of Object.entries(input.properties)) {
-      const isRequired = input.required.includes(argument) || argument === 'sender'
-      for (const [given, ...meant] of valuesOf(argument, schema, isRequired)) {
-        // As the only argument, an object holds the named ones.
-        if (given?.id && byPosition({ ...example, [argument]: given })[0] === given) continue
-        await expectSame(
-          { ...example, [argument]: given },
-          { ...example, [argument]: meant[0] },
-          meant.length === 0 && argument,
-        )
+      const early = expectSame(example, example)
+      for (const { listen } of entrances) await listen?.()
+      await early
+      for (const [argument, schema] of Object.entries(input.properties)) {
+        const isRequired = input.required.includes(argument) || argument === 'sender'
+        for (const [given, ...meant] of valuesOf(argument, schema, isRequired)) {
+          // As the only argument, an object holds the named ones.
+          if (given?.id && byPosition({ ...example, [argument]: given })[0] === given) continue
+          await expectSame(
+            { ...example, [argument]: given },
+            { ...example, [argument]: meant[0] },
+            meant.length === 0 && argument,
+          )
+        }
       }
-    }
-    for (const { methods, close } of entrances.slice(2)) {
-      await close()
-      for (const args of [[example], byPosition(example)])
-        await expect(methods[name](...args)).rejects.toMatchObject({ code: 'STOPPED' })
-    }
-  })
-})
+      for (const { methods, close } of entrances.slice(2)) {
+        await close()
+        for (const args of [[example], byPosition(example)])
+          await expect(methods[name](...args)).rejects.toMatchObject({ code: 'STOPPED' })
+      }
+    })
+  },
+)
 
 describe.each(['library', 'attach', 'plugin'])('%s', (entrance) => {
   test('publishes exactly the bytes of any container', async () => {

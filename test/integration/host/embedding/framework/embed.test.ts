@@ -27,6 +27,7 @@ import { folderWith } from '../../../../support/folder.ts'
 import { makeCertificates } from '../../../../support/network/certificates.ts'
 import { freePort } from '../../../../support/network/free-port.ts'
 import { connectRaw } from '../../../../support/wire/resp-client.ts'
+import { variants } from '../../../../support/variants.ts'
 
 const yes = () => true
 const declare = (subscribe = yes) =>
@@ -379,7 +380,7 @@ describe('closing', () => {
     await expect.poll(() => process.listenerCount('exit')).toBe(listeners)
   })
 
-  test.each(['the same', 'another'])(
+  test.each(variants(['the same', 'another']))(
     'pages connect to %s server that listens before the last has drained',
     async (which) => {
       const { respcast, page } = application()
