@@ -32,7 +32,14 @@ async function start(directives = {}, policy = 'noeviction') {
   const cwd = folderWith()
   await respcast(open, ['init', '--history', 'room:*', '--presence', 'room:*'], { cwd }).ended
   const port = String(await freePort())
-  const flags = { port: '0', 'admin-port': '0', 'http-port': port, ...directives }
+  // A flooding client's pong waits behind its commands, so a slow gateway would disconnect it.
+  const flags = {
+    port: '0',
+    'admin-port': '0',
+    'http-port': port,
+    'ws-ping-interval': '0',
+    ...directives,
+  }
   const argv = argvOf({ ...flags, upstream: `redis://127.0.0.1:${upstream.port}` })
   const server = respcast(open, ['respcast.conf', ...argv], { cwd })
   const url = `http://127.0.0.1:${port}`
@@ -69,9 +76,9 @@ async function start(directives = {}, policy = 'noeviction') {
     const send = async (commands) => {
       for (const command of [...commands, ['ECHO', 'done']]) socket.command(...command)
       let replies = ''
-      await expect
-        .poll(() => (replies += socket.takeAll()).includes('$4\r\ndone\r\n'), { timeout: 100_000 })
-        .toBe(true)
+      const isDone = () => (replies += socket.takeAll()).includes('$4\r\ndone\r\n')
+      await expect.poll(() => isDone() || socket.isClosed, { timeout: 100_000 }).toBe(true)
+      expect(isDone(), 'the gateway replied before it closed the connection').toBe(true)
       return replies
     }
     return { names, send, socket }

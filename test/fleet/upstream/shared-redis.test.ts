@@ -21,10 +21,11 @@ const channels = defineChannels({
   'room:{id}': { guests: true, history: true, presence: true, subscribe: yes, publish: yes },
 })
 
+// No pings: a flooding client's pong waits behind its commands, so a slow gateway would disconnect it.
 const SERVERS = {
   async attach(upstream) {
     const site = await startApplication(channels, {
-      directives: { upstream, 'jwt-secret': VARIABLES.RESPCAST_JWT_SECRET },
+      directives: { upstream, 'jwt-secret': VARIABLES.RESPCAST_JWT_SECRET, 'ws-ping-interval': 0 },
     })
     await eventually(() => site.respcast.history('room:0')).toBeDefined()
     return { backend: site.respcast, route: site.route, url: `${site.origin}/respcast/ws` }
@@ -34,6 +35,7 @@ const SERVERS = {
       ...VARIABLES,
       REDIS_URL: upstream,
       RESPCAST_CONF_HTTP_BIND: '127.0.0.1',
+      RESPCAST_CONF_WS_PING_INTERVAL: '0',
       RESPCAST_CONF_HISTORY: 'room:* sender yes',
       RESPCAST_CONF_PRESENCE: 'room:*',
     })
