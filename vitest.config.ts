@@ -2,32 +2,13 @@ import { availableParallelism } from 'node:os'
 import { fileURLToPath } from 'node:url'
 import { defaultExclude, defineConfig, type TestProjectInlineConfiguration } from 'vitest/config'
 import { PLATFORM_TAGS } from './test/support/tier-reporter.ts'
+import { VARIANT_FILES } from './test/support/variant-files.ts'
 
 type Options = NonNullable<TestProjectInlineConfiguration['test']>
 
 const PREPARE = 'test/support/prepare-tier.ts'
 const SEED = 'test/support/property-seed.ts'
 const NODE_COMPILE_CACHE = fileURLToPath(new URL('node_modules/.cache/node', import.meta.url))
-
-/** Whole files of variants (test/support/variants.ts), each with the file that tests its feature in the gate. */
-const VARIANT_FILES = {
-  'fleet/history/paging': 'integration/history/paging',
-  'fleet/history/stream-sizes': 'integration/stream-sizes',
-  'fleet/history/answers': 'fleet/history/stream',
-  'fleet/history/growth': 'integration/history/growth',
-  'fleet/history/guide': 'fleet/history/stores',
-  'fleet/presence/guide': 'fleet/presence/stores',
-  'fleet/control/guide': 'fleet/control/commands',
-  'integration/exported-results': 'integration/client-types',
-  'integration/backend-guide': 'integration/snippets',
-  'integration/access/token/merging': 'property/access/promises',
-  'browser/example-restarts': 'browser/orders',
-  'browser/five-tabs': 'browser/client-lifecycle',
-  'release/browser/chat': 'browser/chat',
-  'release/browser/examples': 'browser/examples',
-  'release/browser/gateways': 'release/browser/upstream',
-  'release/browser/console-faults': 'release/browser/console-fleet',
-}
 
 const LEFT_OUT = process.env['RESPCAST_VARIANTS']
   ? []
