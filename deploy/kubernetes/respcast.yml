@@ -86,7 +86,7 @@ spec:
             matchLabels: { app: respcast }
       containers:
         - name: respcast
-          image: respcast:0.7.0
+          image: respcast:0.8.0
           args: [/etc/respcast/respcast.conf]
           env:
             - name: RESPCAST_CONF_REQUIREPASS

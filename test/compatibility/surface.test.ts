@@ -12,7 +12,7 @@ import { commandsOf, metricsOf, requestAll, type Surface } from './support/surfa
 import { newDirectory, serverForTest } from './support/test-servers.ts'
 
 /** Entry points and exports that the current version lacks on purpose. Empty this when you record a release. */
-const REMOVED = ['respcast/token']
+const REMOVED = []
 
 function missing(recorded: readonly string[], current: readonly string[]): string[] {
   return recorded.filter((name) => !current.includes(name))
