@@ -9,12 +9,12 @@ import { Handle } from '../registry/handle.ts'
 import type { BindingOptions, HandleParts } from '../registry/handle.ts'
 import type { Outage, Outages } from '../registry/outages.ts'
 import type { Schema } from '../../../shared/base/standard-schema.ts'
+import { Backlog } from './backlog.ts'
 import { isAfter, justBefore } from './cursor.ts'
 import type { Cursor, From } from './cursor.ts'
 import type { Decoder } from './decoder.ts'
 import type { Reader } from './feed.ts'
 import { Loads, type LoadsHost, type LoadsParts } from './loads.ts'
-import { MessageBuffer } from './message-buffer.ts'
 import type { BufferOptions, Waiting } from './message-buffer.ts'
 import { Sequence } from './sequence.ts'
 import type {
@@ -108,11 +108,10 @@ export class Subscriber extends Handle implements Untyped {
   readonly #onStale: Loads | undefined
   readonly #onChange: Loads | undefined
   readonly #loads: Loads[]
-  #buffer: MessageBuffer
+  readonly #backlog: Backlog
   #caughtUp = deferred()
   /** Messages are buffered for an iterator: no handler or listener takes them. */
   #keeps: boolean
-  #dropped = 0
   #hasLoaded = false
   /** The server recorded senders when it last caught up. Otherwise a replay may be of a time without them. */
   #hadSenders = false
@@ -121,11 +120,6 @@ export class Subscriber extends Handle implements Untyped {
   #checkedOutage: Outage | undefined
   /** The position of the last message, or of the start. */
   #delivered: Position | undefined
-  /** The last gap for dropped messages covers those up to here. */
-  #droppedTo: Position | undefined
-  /** For messages without a position: since when the buffer has not been empty, and how many have followed the gap that it has had since. */
-  #backlog: { readonly sinceMs: number; afterGap?: number; needsGap?: boolean } | undefined
-  #isIterated = false
   /** The last message, if it is of an earlier epoch than the server's. */
   #earlier: Delivered | undefined
 
@@ -135,7 +129,15 @@ export class Subscriber extends Handle implements Untyped {
     this.#parts = parts
     this.kind = kind
     this.needsHistory = Boolean(options.from) || cursor.isLatest
-    this.#buffer = this.#newBuffer()
+    this.#backlog = new Backlog({
+      options: options.buffer,
+      cursor,
+      nowMs: () => parts.outages.nowMs,
+      isShared: () => parts.handler !== undefined || this.listened.has('message'),
+      emptied: () => this.#noteRoom(),
+      dropped: (total) => this.emit('drop', total),
+      missed: (earlierMs) => parts.missed(earlierMs),
+    })
     this.#keeps = !parts.handler && !options.onChange
     this.#delivered = cursor.position
     this.host = {
@@ -160,7 +162,9 @@ export class Subscriber extends Handle implements Untyped {
     }
     this.reader = {
       cursor,
-      hasRoom: () => !this.#canWait || this.#buffer.room > this.#sequence.length,
+      hasRoom: () =>
+        (this.#keeps && !this.#backlog.canWait) ||
+        this.#backlog.buffer.room > this.#sequence.length,
       joined: () => this.enter('live'),
       deliver: (message) => {
         if (cursor.last > 0) this.#checkEpoch(message)
@@ -194,7 +198,7 @@ export class Subscriber extends Handle implements Untyped {
 
   /** Messages have arrived that the application has not taken. */
   get hasBacklog(): boolean {
-    return this.#buffer.length + this.#sequence.length > 0
+    return this.#backlog.buffer.length + this.#sequence.length > 0
   }
 
   /** It has `onStale` or `onChange`, and so resumes where it can: a gap would cost a load. */
@@ -208,7 +212,7 @@ export class Subscriber extends Handle implements Untyped {
   }
 
   get dropped(): number {
-    return this.#dropped
+    return this.#backlog.dropped
   }
 
   /** The span of the gap that would be reported if delivery stopped now, in milliseconds. */
@@ -221,7 +225,8 @@ export class Subscriber extends Handle implements Untyped {
     super.addEventListener(...args)
     if (!replacesBuffer) return
     this.#keeps = false
-    for (let item = this.#buffer.shift(); item; item = this.#buffer.shift()) {
+    const { buffer } = this.#backlog
+    for (let item = buffer.shift(); item; item = buffer.shift()) {
       // Dropping a followed message would be a silent loss.
       if (item.position) this.dispatch('message', item.message)
     }
@@ -229,9 +234,9 @@ export class Subscriber extends Handle implements Untyped {
   }
 
   [Symbol.asyncIterator](): AsyncIterator<Message<unknown>, undefined> {
-    this.#keeps = this.#isIterated = this.isAwaited = true
+    this.#keeps = this.#backlog.isIterated = this.isAwaited = true
     return {
-      next: () => this.#buffer.next(),
+      next: () => this.#backlog.buffer.next(),
       // Leaving a loop does not wait for the server.
       return: () => {
         void this.unsubscribe()
@@ -242,7 +247,7 @@ export class Subscriber extends Handle implements Untyped {
 
   override start(mayAsk?: boolean): void {
     if (this.error) {
-      this.#buffer = this.#newBuffer()
+      this.#backlog.reopen()
       this.#caughtUp = deferred()
     }
     super.start(mayAsk)
@@ -335,7 +340,7 @@ export class Subscriber extends Handle implements Untyped {
     for (const loads of this.#loads) loads.stop()
     this.isBehind = false
     this.#caughtUp.reject(error)
-    this.#buffer.end(isClosed ? undefined : error)
+    this.#backlog.buffer.end(isClosed ? undefined : error)
     super.end(error)
   }
 
@@ -358,19 +363,10 @@ export class Subscriber extends Handle implements Untyped {
   }
 
   get #taken(): Position | undefined {
-    const buffered = this.#buffer.first?.position
+    const buffered = this.#backlog.buffer.first?.position
     return buffered
       ? justBefore(buffered)
       : (this.#sequence.position ?? this.#parts.cursor.position)
-  }
-
-  /** It may fall behind its channel instead of dropping messages. A loop must not hold up a handler or listener. */
-  get #canWait(): boolean {
-    const { cursor, handler, options } = this.#parts
-    if (!this.#keeps) return true
-    const { overflow, messages } = options.buffer ?? {}
-    const isShared = handler !== undefined || this.listened.has('message')
-    return !isShared && !cursor.isLatest && overflow === undefined && messages !== 1
   }
 
   readonly #load = (): void => {
@@ -410,15 +406,9 @@ export class Subscriber extends Handle implements Untyped {
       )
   }
 
-  #newBuffer(): MessageBuffer {
-    return new MessageBuffer(this.#parts.options.buffer, () => this.#noteRoom())
-  }
-
   #noteRoom(): void {
     if (this.hasBacklog) return
-    const backlog = this.#backlog
-    this.#backlog = undefined
-    if (backlog?.needsGap) this.#parts.missed(this.#parts.outages.nowMs - backlog.sinceMs)
+    this.#backlog.drained()
     this.#parts.drained()
   }
 
@@ -430,36 +420,10 @@ export class Subscriber extends Handle implements Untyped {
   }
 
   #keep(item: Waiting): void {
-    const { cursor } = this.#parts
-    const dropped = this.#buffer.push(item, !item.position || !this.#canWait)
-    if (dropped === undefined) {
-      this.#sequence.clear()
-      cursor.position = item.position && justBefore(item.position)
-      const message = `Buffer overflow on ${this.name}: slow consumer`
-      return void this.#parts.leave(new OverflowError('ERR_OVERFLOW', message))
-    }
-    if (!item.position && !this.#parts.options.buffer) this.#checkDrops(dropped.length)
-    if (dropped.length === 0) return
-    this.#dropped += dropped.length
-    this.emit('drop', this.#dropped)
-    if (cursor.isLatest || !isAfter(dropped.at(-1)?.position, this.#droppedTo)) return
-    this.#droppedTo = cursor.position
-    this.#parts.missed()
-  }
-
-  /** A loop gets a gap at its first drop. If a message from after that gap is dropped too, it gets another once it has caught up. */
-  #checkDrops(count: number): void {
-    const { length } = this.#buffer
-    if (length === 0) return
-    const { outages } = this.#parts
-    const backlog = (this.#backlog ??= { sinceMs: outages.nowMs })
-    if (backlog.afterGap !== undefined)
-      backlog.needsGap ||= ++backlog.afterGap > length && count > 0
-    else if (count > 0) {
-      backlog.needsGap = !this.#isIterated
-      if (backlog.needsGap) return
-      backlog.afterGap = 0
-      this.#parts.missed(outages.nowMs - backlog.sinceMs)
-    }
+    if (this.#backlog.keep(item)) return
+    this.#sequence.clear()
+    this.#parts.cursor.position = item.position && justBefore(item.position)
+    const message = `Buffer overflow on ${this.name}: slow consumer`
+    void this.#parts.leave(new OverflowError('ERR_OVERFLOW', message))
   }
 }
