@@ -6,6 +6,7 @@ import { Dice } from '../../support/model/dice.ts'
 import { VirtualTime } from '../../support/model/virtual-time.ts'
 import { NOW } from '../../support/token/tokens.ts'
 import { Application } from './application.ts'
+import { installDom } from './element.ts'
 import { Page } from './page.ts'
 import { CHANNELS, VIEWS } from './views.ts'
 
@@ -116,6 +117,9 @@ export async function play(seed, { faults = [], views = Object.keys(VIEWS) } = {
     getRandomValues: (bytes) => bytes.map((_, at) => (bytes[at] = dice.below(256))),
     randomUUID: () => `00000000-0000-4000-8000-${String(dice.below(1e12)).padStart(12, '0')}`,
   })
+  installDom(time)
+  // A removed member's page warns of a mistake in the setup.
+  time.replace(console, 'warn', () => undefined)
   const application = new Application(dice)
   const pages = []
   const world = { application, dice, pages }

@@ -1,6 +1,7 @@
 // The ways in which the manual keeps a list live. Each returns what it shows, and what it should show.
 
 import { channelStore, subscriptionGroup } from '../../../web/bindings/store/index.ts'
+import { openElement } from './element.ts'
 
 /** Rows of the first two are updated. The others only grow. Only `doc:*` has history. */
 export const CHANNELS = {
@@ -46,6 +47,20 @@ export const VIEWS = {
         query = { isOpen: dice.oneIn(2), page: dice.below(2) }
         state().reload()
       },
+    }
+  },
+
+  element(page, dice) {
+    const channel = dice.pick(CHANNELS.growing)
+    let shown = []
+    const reload = () =>
+      page.request((rows) => [...rows[channel]]).then((rows) => () => (shown = rows))
+    const element = openElement(page.client, { name: channel }, reload, () => undefined)
+    return {
+      channel,
+      state: () => element.attributes,
+      shown: () => shown,
+      expected: (rows) => rows[channel],
     }
   },
 

@@ -9,7 +9,7 @@ export interface Freshness {
   /** The {@link tick} of the channel's last message or gap. */
   changedAt: number
   /** The {@link tick} of its last gap. */
-  gapAt?: number
+  gapAt: number
   /** The page's URL at the last reload, unless a message has come since. */
   reloadedAt: string | undefined
   /** The element's reload URL, if it has skipped that reload. It counts as reloaded only for a replacement with the same URL. */
@@ -69,7 +69,7 @@ export function takeOver(name: string, htmlAt: number, source: string): Freshnes
   if (!earlier) return undefined
   const { href } = location
   const changedAt = Math.max(...earlier.map((each) => each.changedAt))
-  const gapAt = Math.max(...earlier.map((each) => each.gapAt ?? 0))
+  const gapAt = Math.max(...earlier.map((each) => each.gapAt))
   const isCurrent =
     htmlAt > changedAt &&
     earlier.some(({ reloadedAt, skipped = source }) => reloadedAt === href && skipped === source)

@@ -210,10 +210,8 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
     this.#stoppedMs = this.#loadedMs = undefined
     this.change({ value: start.initial, position: this.#position })
     if (!old) return
-    this.#subscription = this.#subscribe(start.from, this.#listeners)
-    // Later than the new one, so that the server keeps the channel.
-    void old.unsubscribe()
-    if (this.state.status !== 'denied') this.#status(this.#subscription.status)
+    const { status } = this.#adopt(this.#subscribe(start.from, this.#listeners))
+    if (this.state.status !== 'denied') this.#status(status)
   }
 
   protected start(): void {
@@ -222,19 +220,30 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
     if (this.reaction.reloadOnGap && !hasPast(from))
       throw new TypeError("reloadOnGap needs from: { last: count } or 'start'")
     this.#endRetries = retryWhenAllowed(this.#client, () => this.#subscription)
-    this.#subscription = this.#subscribe(this.#position ?? from, this.#listeners, this.#loadedMs)
-    this.#reloads ??= new GapReloads({
-      ...this.#subscription.host,
-      subscription: () => this.#subscription,
+    const first = this.#subscribe(this.#position ?? from, this.#listeners, this.#loadedMs)
+    this.#status(this.#adopt(first).status)
+  }
+
+  /** Makes a subscription the store's own. Its status then includes the state of `onGap`. */
+  #adopt(subscription: Subscriber): Subscriber {
+    const old = this.#subscription
+    this.#subscription = subscription
+    this.#reloads ??= new GapReloads(subscription.host, {
       recovery: () => this.#recovery,
       onGap: (gap) => this.reaction.onGap?.(gap),
       recover: (startsOver) => {
         if (startsOver) this.#dropSuccessor()
         this.#recover()
       },
-      changed: () => this.#status(this.#subscription?.status ?? 'ended'),
+      isIncomplete: () => {
+        const { onGap, reloadOnGap } = this.reaction
+        return this.#recovery.needsSnapshot && (onGap !== undefined || reloadOnGap !== false)
+      },
     })
-    this.#status(this.#subscription.status)
+    this.#reloads.loads.moveTo(subscription.host)
+    // Later than the new one, so that the server keeps the channel.
+    void old?.unsubscribe()
+    return subscription
   }
 
   readonly #listeners: Listeners<Data> = {
@@ -243,6 +252,7 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
     denied: (denial) => this.denied(denial),
     caughtUp: () => {
       this.change({ loading: false, position: this.#subscription?.position })
+      if (this.#subscription?.isConfirmed) this.#confirmed()
       this.#recover()
     },
     paused: (paused) => this.change({ paused }),
@@ -250,8 +260,8 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
     outage: (span) => {
       // The history is complete, so only a new snapshot can add anything.
       if (!this.reaction.onGap) return
-      this.#reloads?.add(span, true)
-      this.#fallBehind()
+      this.#reloads?.add(span, 'outage')
+      this.#reloads?.loads.fallBehind()
     },
   }
 
@@ -274,7 +284,6 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
         latest,
         loadedMs,
         onOutage: (span) => to().outage?.(span),
-        onReload: () => this.#reloads?.run(),
         on: {
           status: (status) => to().status?.(status),
           denied: (denial) => to().denied?.(denial),
@@ -289,7 +298,7 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
 
   #recover(): void {
     if (this.#successor?.status === 'ended') this.#dropSuccessor()
-    if (this.#successor || this.#subscription?.status !== 'live') return
+    if (this.#successor || !this.#subscription?.isReceiving) return
     if (!this.reaction.onGap && !this.#reloadsOnGap) return
     const attempt = this.#recovery.next(this.#reloadsOnGap)
     if (attempt) this.#rebuild(attempt)
@@ -301,11 +310,6 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
     return reaction.reloadOnGap ?? (!reaction.onGap && hasPast(from) && !isPosition(from))
   }
 
-  #fallBehind(): void {
-    if (this.reaction.onGap) this.#reloads?.fallBehind()
-    if (this.state.status === 'live') this.#status('live')
-  }
-
   #rebuild(attempt: Attempt<Value>): void {
     let value = attempt.initial
     let last: string | undefined
@@ -315,14 +319,12 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
         value = this.#reduce(value, message)
       },
       caughtUp: () => {
-        const old = this.#subscription
-        this.#subscription = this.#successor
+        const successor = this.#successor as Subscriber
         this.#successor = undefined
-        void old?.unsubscribe()
         this.#recovery.succeeded(attempt)
         if (last) this.#recovery.delivered(last)
         this.change({ value })
-        this.#status(this.#subscription?.status ?? 'ended')
+        this.#status(this.#adopt(successor).status)
         this.#listeners.caughtUp?.(undefined)
         this.#reloads?.rebuilt()
       },
@@ -374,8 +376,9 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
       this.#recover()
     }
     // During a pause, `reloadOnGap` has to wait too.
-    if (this.reaction.onGap || this.#reloadsOnGap) this.#reloads?.add(gap, false)
-    if (!gap.replayed) this.#fallBehind()
+    if (this.reaction.onGap || this.#reloadsOnGap) this.#reloads?.add(gap, 'gap')
+    if (this.reaction.onGap && !gap.replayed) this.#reloads?.loads.fallBehind()
+    this.#subscription?.host.changed()
   }
 
   protected stop(): void {
@@ -416,15 +419,15 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
   }
 
   #status(status: SubscriptionStatus): void {
-    if (status === 'ended') this.#reloads?.stop()
-    const paused = status === 'live' ? this.#reloads?.failure : undefined
-    const keepsHole = this.reaction.reloadOnGap === false && !this.reaction.onGap
-    const needsSnapshot = this.#recovery.needsSnapshot && !keepsHole
-    const isBehind = status === 'live' && (this.#reloads?.isBehind || needsSnapshot)
-    this.changeStatus(isBehind ? 'pending' : status, this.#subscription !== undefined)
-    if (isBehind) this.change({ paused, denial: undefined })
-    if (status !== 'live') return
-    this.#reloads?.resume()
+    this.changeStatus(status, this.#subscription !== undefined)
+    if (status === 'live') this.#confirmed()
+  }
+
+  /** The server has confirmed the subscription, which may still be `pending` for a reload. */
+  #confirmed(): void {
+    const { denial, paused } = this.state
+    if (denial) this.change({ denial: undefined })
+    if (paused && paused.code !== 'LOADFAILED') this.change({ paused: undefined })
     // A component that is shown again still has its old value, followed by a gap.
     const stoppedMs = this.#stoppedMs
     this.#stoppedMs = undefined

@@ -1,85 +1,53 @@
 import { inTime } from '../../../shared/base/in-time.ts'
 import { deferred } from '../../client/deferred.ts'
 import { elapsedMs } from '../../client/elapsed.ts'
+import type { ClientClock } from '../../client/environment.ts'
 import { Loads, TIMEOUT_MS, type LoadsHost } from '../../client/subscription/loads.ts'
-import type { Subscriber } from '../../client/subscription/subscriber.ts'
-import type { Gap, Pause } from '../../client/types.ts'
+import type { Gap } from '../../client/types.ts'
 import type { GapRecovery } from './gap-recovery.ts'
 
 /** The time for a snapshot that has been fetched to be rendered, and to catch up. */
 const SNAPSHOT_WAIT_MS = 2000
 
-interface GapReloadsParts extends LoadsHost {
-  subscription(): Subscriber | undefined
+interface GapReloadsParts {
   recovery(): Pick<GapRecovery<unknown>, 'hasSnapshot' | 'needsSnapshot' | 'outage' | 'resolved'>
   onGap(gap: Gap): unknown
   /** Rebuilds the value if it can. @param startsOver A rebuild that has begun is from too old a snapshot. */
   recover(startsOver: boolean): void
-  /** {@link GapReloads.failure} or {@link GapReloads.isBehind} has changed. */
-  changed(): void
+  /** Reports whether the value has a hole that the application wants closed. */
+  isIncomplete(): boolean
 }
 
-/** Calls the `onGap` of a channel's store until it has succeeded. It outlives the subscriptions, since each snapshot brings another. */
+/** Makes a load of a store's `onGap` and the snapshot that it brings. It outlives the subscriptions, since each snapshot brings another. */
 export class GapReloads {
+  readonly loads: Loads
   readonly #parts: GapReloadsParts
-  readonly #loads: Loads
+  readonly #clock: ClientClock
   /** The last gap, with its start by `elapsedMs`. Its span ends when it is reported. */
   #gap: Omit<Gap, 'spanMs'> = {}
   #sinceMs = 0
-  #isReported = true
-  #hasOutage = false
-  /** The last call has not succeeded, so a snapshot from its time may be only another rendering of the old one. */
-  #isUnfinished = false
-  /** It waits for the time that the server assigns. */
-  #isWaiting = false
+  /** The reason for the next call. `repeat`: the last one has not succeeded, so a snapshot from its time may be only the old one again. */
+  #reason: 'gap' | 'outage' | 'repeat' | undefined
   #answered = deferred()
   #closed = deferred()
 
-  constructor(parts: GapReloadsParts) {
+  constructor(host: LoadsHost, parts: GapReloadsParts) {
     this.#parts = parts
-    this.#loads = new Loads({
-      ...parts,
-      load: () => this.#load(),
-      isConfirmed: () => parts.subscription()?.isConfirmed === true,
-      again: () => this.#ask(),
+    this.#clock = host.environment.clock
+    this.loads = new Loads(host, {
+      load: (signal) => this.#load(signal),
+      isIncomplete: () => parts.isIncomplete(),
+      // A call that still waits for its snapshot is for an earlier gap.
+      dequeued: () => this.#closed.resolve(),
     })
   }
 
-  get failure(): Pause | undefined {
-    return this.#loads.failure
-  }
-
-  get isBehind(): boolean {
-    return this.#loads.isBehind
-  }
-
-  /** The value is out of date until the next call of `onGap` has succeeded. */
-  fallBehind(): void {
-    this.#loads.fallBehind()
-  }
-
-  add({ spanMs, ...gap }: Gap, isOutage: boolean): void {
-    const isMerged = !this.#isReported || this.failure
-    this.#sinceMs = Math.min(this.#nowMs - spanMs, isMerged ? this.#sinceMs : Infinity)
+  add({ spanMs, ...gap }: Gap, reason: 'gap' | 'outage'): void {
+    const isMerged = this.#hasNews || this.loads.hasFailed
+    this.#sinceMs = Math.min(elapsedMs(this.#clock) - spanMs, isMerged ? this.#sinceMs : Infinity)
     this.#gap = gap
-    this.#isReported = false
-    this.#hasOutage ||= isOutage
-    this.#ask()
-  }
-
-  /** The store's subscription is live. It may have replaced the one that asked for a time. */
-  resume(): void {
-    if (this.#isWaiting) this.#ask()
-    this.#loads.advance()
-  }
-
-  /** The assigned time has come. */
-  run(): void {
-    if (!this.#isWaiting) return
-    this.#isWaiting = false
-    // A call that still waits for its snapshot is for an earlier gap.
-    this.#closed.resolve()
-    this.#loads.run()
+    if (this.#reason !== 'outage') this.#reason = reason
+    this.loads.queue()
   }
 
   /** The application has rendered another snapshot, which may be too old. */
@@ -92,53 +60,38 @@ export class GapReloads {
     if (this.#parts.recovery().needsSnapshot) return
     this.#closed.resolve()
     // Unless `onGap` has thrown, that load calls nothing, and ends the failure.
-    if (this.failure && this.#isReported) this.#loads.run()
+    if (this.loads.hasFailed && !this.#hasNews) this.loads.run()
   }
 
-  /** An unfinished load continues after {@link resume}. */
-  stop(): void {
-    if (this.#loads.stop()) this.#isWaiting = true
-    // The wait for a snapshot would keep a Node.js process alive.
-    this.#closed.resolve()
+  get #hasNews(): boolean {
+    return this.#reason === 'gap' || this.#reason === 'outage'
   }
 
-  #ask(): void {
-    this.#isWaiting = true
-    this.#parts.subscription()?.invalidate()
-  }
-
-  async #load(): Promise<void> {
+  async #load(signal: AbortSignal): Promise<void> {
     const parts = this.#parts
     const isClosed = parts.recovery().hasSnapshot && !parts.recovery().needsSnapshot
-    if (isClosed && this.#isReported && !this.#isUnfinished) return
+    if (isClosed && !this.#reason) return
     // Not earlier, or the answer to the previous call could close it.
-    if (this.#hasOutage) parts.recovery().outage(this.#gap.position)
-    parts.recover(this.#hasOutage)
-    this.#isReported = this.#isUnfinished = true
-    this.#hasOutage = false
+    if (this.#reason === 'outage') parts.recovery().outage(this.#gap.position)
+    parts.recover(this.#reason === 'outage')
+    this.#reason = 'repeat'
     this.#answered = deferred()
     this.#closed = deferred()
     const [answered, closed] = [this.#answered.promise, this.#closed.promise]
-    const result = parts.onGap({ spanMs: Math.round(this.#nowMs - this.#sinceMs), ...this.#gap })
+    const spanMs = Math.round(elapsedMs(this.#clock) - this.#sinceMs)
+    const result = parts.onGap({ spanMs, ...this.#gap })
     await result
-    this.#isUnfinished = false
+    if (!this.#hasNews) this.#reason = undefined
     if (result instanceof Promise) parts.recovery().resolved()
     parts.recover(false)
-    if (!parts.recovery().needsSnapshot) return
+    if (signal.aborted || !parts.recovery().needsSnapshot) return
+    const waitFor = (step: Promise<void>, limitMs: number): Promise<void> =>
+      inTime(step, signal, (reject) =>
+        this.#clock.after(limitMs, () => reject(new Error('No new snapshot has closed the gap'))),
+      )
     // Without a promise, as with `router.refresh()`, only the snapshot shows that the fetch has ended.
     if (!(result instanceof Promise))
-      await this.#waitForSnapshot(Promise.race([answered, closed]), TIMEOUT_MS - SNAPSHOT_WAIT_MS)
-    await this.#waitForSnapshot(closed, SNAPSHOT_WAIT_MS)
-  }
-
-  #waitForSnapshot(step: Promise<void>, limitMs: number): Promise<void> {
-    const { clock } = this.#parts.environment
-    return inTime(step, undefined, (reject) =>
-      clock.after(limitMs, () => reject(new Error('No new snapshot has closed the gap'))),
-    )
-  }
-
-  get #nowMs(): number {
-    return elapsedMs(this.#parts.environment.clock)
+      await waitFor(Promise.race([answered, closed]), TIMEOUT_MS - SNAPSHOT_WAIT_MS)
+    await waitFor(closed, SNAPSHOT_WAIT_MS)
   }
 }

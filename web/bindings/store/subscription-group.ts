@@ -45,6 +45,7 @@ export function subscriptionGroup(
     new SubscriptionStore(client, name, {
       codec,
       onMessage: (message) => isFirst(message) && deliver(current.options, message),
+      hasLoad: (load) => current.options[load] !== undefined,
       onStale: () => current.options.onStale?.(name),
       onChange: () => current.options.onChange?.(name),
     })

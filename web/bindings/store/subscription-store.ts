@@ -49,7 +49,7 @@ export function deliver<Data>(
 
 /** Passes the messages of one channel to callbacks, while it has listeners. */
 export class SubscriptionStore<Data = unknown> extends LingeringStore<SubscriptionSnapshot> {
-  options: Omit<EventSubscriptionOptions<Data>, 'enabled'>
+  options: Omit<EventSubscriptionOptions<Data>, 'enabled'> & Pick<BindingOptions, 'hasLoad'>
   readonly #client: AnyClient
   readonly #name: Bytes | null | undefined
   #subscription: Subscriber | undefined
@@ -76,14 +76,9 @@ export class SubscriptionStore<Data = unknown> extends LingeringStore<Subscripti
     this.options = options
   }
 
-  /** A call of `onStale` waits for its time. */
-  get isReloadDue(): boolean {
-    return this.#subscription?.isReloadDue === true
-  }
-
-  /** Asks for a call of `onStale`, as a gap does. */
-  invalidate(): void {
-    this.#subscription?.invalidate()
+  /** Set while the store is running. */
+  get subscription(): Subscriber | undefined {
+    return this.#subscription
   }
 
   protected start(): void {
@@ -94,7 +89,7 @@ export class SubscriptionStore<Data = unknown> extends LingeringStore<Subscripti
     const options: Omit<SubscribeOptions, 'schema'> & BindingOptions = {
       ...this.binding,
       ...(this.options.codec && { codec: this.options.codec }),
-      hasLoad: (name) => this.options[name] !== undefined,
+      hasLoad: (name) => this.options[name] !== undefined && this.options.hasLoad?.(name) !== false,
       onStale: () => {
         // From here on, a change of the query needs `reload`.
         if (this.#subscription?.isConfirmed) this.change({ loading: false })

@@ -19,8 +19,6 @@ export interface BindingOptions {
   readonly onOutage?: (span: Gap) => void
   /** Reports whether the application has this callback. A binding always passes its own. */
   readonly hasLoad?: (name: 'onStale' | 'onChange') => boolean
-  /** See `Subscriber.invalidate`. */
-  readonly onReload?: () => void
   /** See `Subscriber.loadedMs`. Given by a binding that continues an earlier subscription. */
   readonly loadedMs?: number | undefined
 }
@@ -66,8 +64,6 @@ export class Handle extends Target {
   lacksLogin = false
   /** The events that `addEventListener` was called for. */
   protected readonly listened = new Set<string>()
-  /** The application's data is behind, although messages may arrive. */
-  protected isBehind = false
   /** The error that ended it. */
   protected error: RespcastError | undefined
   readonly #parts: HandleParts
@@ -156,7 +152,7 @@ export class Handle extends Target {
     else this.#parts.join(mayAsk)
   }
 
-  /** Changes the status. `live` shows as `pending` while the server cannot deliver, or the data is behind. */
+  /** Takes the state of its name on the server. */
   enter(status: SubscriptionStatus): void {
     this.isLost = false
     if (this.error && status !== 'ended') return
@@ -169,10 +165,7 @@ export class Handle extends Target {
       this.wasReady = true
       this.#ready.resolve()
     }
-    const shown = this.#isConfirmed && (!this.isReceiving || this.isBehind) ? 'pending' : status
-    if (this.#status === shown) return
-    this.#status = shown
-    this.emit('status', shown)
+    this.show(status)
   }
 
   /** Rejects `ready`, if it is pending. */
@@ -193,6 +186,19 @@ export class Handle extends Target {
     const listener = this.#parts.options.on?.[name] as ((detail: unknown) => void) | undefined
     this.#parts.events.guard(() => listener?.call(this.#parts.options.on, detail))
     this.dispatch(name, detail)
+  }
+
+  /** Reports whether the application's data is out of date, although messages may arrive. */
+  protected isBehind(): boolean {
+    return false
+  }
+
+  /** Changes the status. `live` shows as `pending` while the server cannot deliver, or the data is behind. */
+  protected show(status: SubscriptionStatus): void {
+    const shown = status === 'live' && (!this.isReceiving || this.isBehind()) ? 'pending' : status
+    if (this.#status === shown) return
+    this.#status = shown
+    this.emit('status', shown)
   }
 
   protected dispatch(name: string, detail: unknown): void {

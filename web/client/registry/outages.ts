@@ -74,10 +74,6 @@ export class Outages {
     this.advance(handle)
   }
 
-  isDue(handle: Handle): boolean {
-    return this.#due.has(handle)
-  }
-
   /** Asks for a time, if the handle's status allows a reload that is due. */
   advance(handle: Handle): void {
     const link = this.#parts.link()

@@ -1,8 +1,10 @@
+// The one state machine behind `onChange`, `onStale`, a store's `onGap` and the element's reloads. It decides when a load runs, and
+// whether the application's data is behind. A subscription shows that as `pending`, and the bindings show the subscription's status.
+
 import { narrowJitter } from '../../../shared/base/backoff.ts'
 import { inTime } from '../call-options.ts'
 import { elapsedMs } from '../elapsed.ts'
-import type { Environment } from '../environment.ts'
-import type { Pause } from '../types.ts'
+import type { ClientTimer, Environment } from '../environment.ts'
 
 /** A slower load counts as failed, so that it cannot hold up messages for good. */
 export const TIMEOUT_MS = 30_000
@@ -14,75 +16,124 @@ const INTERVAL_MS = 1000
 const FIRST_CEILING_MS = 2000
 const LAST_CEILING_MS = 60_000
 
-/** The wait before a load is repeated. @param repeats 0 before the first repeat. */
-export function repeatDelayMs(repeats: number, random: () => number): number {
-  return narrowJitter(Math.min(FIRST_CEILING_MS * 2 ** repeats, LAST_CEILING_MS), random)
-}
-
-/** The same for all loads of a channel. */
+/** The subscription whose status shows the state of its loads. */
 export interface LoadsHost {
   readonly environment: Environment
-  /** Passes the error of a load to the client's listeners. */
-  report(error: unknown): Pause
-}
-
-export interface LoadsParts extends LoadsHost {
-  load(): unknown
-  /** Messages cause the loads, so they keep an interval, and wait for a hidden page. */
-  readonly isPaced?: boolean
+  readonly loads: Set<Loads>
   /** A load before the subscription is confirmed could miss a change. */
   isConfirmed(): boolean
+  /** Calls {@link Loads.dequeue} at the time that the server assigns. */
+  queue(): void
+  /** {@link Loads.isBehind} may have changed. */
+  changed(): void
+  readonly failed: (error: unknown) => void
+}
+
+/** One kind of load. */
+export interface Loader {
+  /** @param signal Aborts when the load has timed out, or the subscription has ended. */
+  load(signal: AbortSignal): unknown
+  /** Messages cause the loads, so they keep an interval, and wait for a hidden page. */
+  readonly isPaced?: boolean
+  /** False while it only stands in for a callback that the application has not passed. */
+  isUsed?(): boolean
+  /** Reports whether the data lacks something although a load may have succeeded. */
+  isIncomplete?(): boolean
   /** Reports whether an event of this page is on its way. The load may lack it, and the page will skip it. */
   isSending?(): boolean
   /** Delays the subscription's later messages, since a response can be older than a message that overtakes it. */
   hold?(until: Promise<void>): void
-  /** Asks for another {@link Loads.run}, at the time that the server assigns. */
-  again(): void
-  /** {@link Loads.failure} or {@link Loads.isBehind} has changed. */
-  changed(): void
+  /** The load that was queued is due, possibly while an older one is running. */
+  dequeued?(): void
+  /** Takes the error of a load, in place of the subscription. */
+  readonly failed?: (error: unknown) => void
 }
 
-/** Runs an `onStale`, `onChange` or `onGap`: one call at a time, until one has succeeded that began after the last cause. */
+/**
+ * The phase of the next load. Another can be running in any of them.
+ *
+ * - `idle`: none is needed, or it is only {@link Loads.isQueued | queued}.
+ * - `backoff`: the last one must be repeated. In time → `idle`, and queued.
+ * - `due`: it waits for its pace, and for a confirmed subscription. Starting it → `idle`.
+ * - `urgent`: the application has asked, so it waits only for the running one.
+ */
+type Phase = 'idle' | 'backoff' | 'due' | 'urgent'
+
+/** Runs one load at a time, until one has succeeded that began after the last cause. */
 export class Loads {
   /** Set from a failed load until one succeeds. */
-  failure: Pause | undefined
-  readonly #parts: LoadsParts
+  hasFailed = false
+  /** A load waits for the time that the server assigns, which spreads those of many pages. One that runs earlier does not replace it. */
+  isQueued = false
+  readonly #loader: Loader
+  #host: LoadsHost
+  #phase: Phase = 'idle'
   #running: AbortController | undefined
-  #isDue = false
-  #isUrgent = false
+  /** The running load may lack a change that no handler will get. */
   #isOutdated = false
   /** How often changes may have been missed, and how many of those times a load has made up for. */
   #losses = 0
   #covered = 0
   #repeats = 0
+  #repeatMs = 0
   #notBeforeMs = 0
-  #endWait: (() => void) | undefined
+  #timer: ClientTimer | undefined
+  /** The time for which the last timer has fired. A timer can be early, and an application's tests may fake only the timers. */
+  #firedMs = 0
+  #endWake: (() => void) | undefined
 
-  constructor(parts: LoadsParts) {
-    this.#parts = parts
+  constructor(host: LoadsHost, loader: Loader) {
+    this.#host = host
+    this.#loader = loader
+    host.loads.add(this)
   }
 
-  /** The application's data may lack changes that no message will report. */
+  /** The application's data may be out of date. */
   get isBehind(): boolean {
-    return this.failure !== undefined || this.#covered < this.#losses
+    return this.hasFailed || this.#covered < this.#losses || this.#loader.isIncomplete?.() === true
+  }
+
+  /** A load is still to start. */
+  get isWaiting(): boolean {
+    return this.isQueued || this.#phase !== 'idle'
+  }
+
+  /** Continues under a subscription that replaces the present one. */
+  moveTo(host: LoadsHost): void {
+    this.#host.loads.delete(this)
+    this.#host = host
+    host.loads.add(this)
+    this.advance()
   }
 
   /** Counts as behind until a load has succeeded that begins later. The caller sees to it that one runs. */
   fallBehind(): void {
-    this.#losses++
+    if (this.#loader.isUsed?.() !== false) this.#losses++
+    this.#host.changed()
   }
 
-  /** @param isUrgent The application has asked, so it waits only for the running load. */
-  run(isUrgent = false): void {
-    this.#isDue = true
-    this.#isUrgent ||= isUrgent
+  queue(): void {
+    this.isQueued = true
+    this.#host.queue()
+  }
+
+  /** The assigned time has come. */
+  dequeue(): void {
+    if (!this.isQueued) return
+    this.isQueued = false
+    this.#loader.dequeued?.()
+    this.run()
+  }
+
+  run(phase: 'due' | 'urgent' = 'due'): void {
+    if (this.#phase !== 'urgent') this.#phase = phase
     this.advance()
   }
 
   /** Takes a message. Those that arrive together share a load, and none shortens a backoff. */
   change(): void {
-    if (this.#isDue || (this.failure && !this.#running)) return
-    this.#isDue = true
+    if (this.#phase !== 'idle' || (this.hasFailed && !this.#running)) return
+    this.#phase = 'due'
     queueMicrotask(this.advance)
   }
 
@@ -91,73 +142,102 @@ export class Loads {
     this.#isOutdated = true
   }
 
-  /** Starts the load that is due, or waits for its time. */
+  /** Does what is due, and sets the timer for what is not. Any event may call it. */
   readonly advance = (): void => {
-    if (!this.#isDue || this.#running) return
-    const parts = this.#parts
-    const { environment } = parts
-    this.#endWait?.()
-    if (!this.#isUrgent) {
-      const waitMs = this.#notBeforeMs - elapsedMs(environment.clock)
-      if (waitMs > 0) return this.#wait(waitMs, () => ((this.#notBeforeMs = 0), this.advance()))
-      if (parts.isPaced && environment.isHidden?.())
-        return void (this.#endWait = environment.onWake(this.advance))
-      if (!parts.isConfirmed()) return
+    const nowMs = this.#nowMs
+    if (this.#phase === 'backoff' && nowMs >= this.#repeatMs) {
+      this.#phase = 'idle'
+      this.isQueued = true
     }
-    this.#isDue = this.#isUrgent = false
-    // A load without a connection does not replace the repeat that it has cancelled.
-    this.#isOutdated = parts.isSending?.() === true || (this.#repeats > 0 && !parts.isConfirmed())
-    this.#running = new AbortController()
-    const attempt = this.#attempt(this.#running.signal)
-    parts.hold?.(attempt)
+    if (this.isQueued) this.#host.queue()
+    if (this.#startMs <= nowMs) this.#start(nowMs)
+    this.#setTimer(this.#phase === 'backoff' ? this.#repeatMs : this.#startMs, nowMs)
+    this.#host.changed()
   }
 
-  /** @returns True if a load was still to succeed. */
-  stop(): boolean {
-    const wasBusy = this.#isDue || Boolean(this.#running ?? this.failure)
-    this.#endWait?.()
+  /** A load that was still to succeed is queued again, in case the subscription restarts. */
+  stop(): void {
+    this.isQueued = this.isWaiting || this.hasFailed || this.#running !== undefined
+    this.#phase = 'idle'
+    this.hasFailed = false
+    this.#timer?.cancel()
+    this.#endWake?.()
     this.#running?.abort()
-    this.#running = this.failure = undefined
-    this.#isDue = false
-    return wasBusy
+    this.#running = undefined
   }
 
-  #wait(waitMs: number, then: () => void): void {
-    const timer = this.#parts.environment.clock.after(waitMs, then)
-    this.#endWait = () => timer.cancel()
+  get #nowMs(): number {
+    return Math.max(elapsedMs(this.#host.environment.clock), this.#firedMs)
   }
 
-  async #attempt(signal: AbortSignal): Promise<void> {
-    const parts = this.#parts
-    const { environment } = parts
-    const startMs = elapsedMs(environment.clock)
-    const covers = parts.isConfirmed() ? this.#losses : this.#covered
-    const loaded = new Promise((resolve) => resolve(parts.load()))
-    let failure: Pause | undefined
+  /** When the next load starts, unless an event comes first. */
+  get #startMs(): number {
+    const host = this.#host
+    if (this.#running) return Infinity
+    if (this.#phase === 'urgent') return 0
+    if (this.#phase !== 'due' || !host.isConfirmed()) return Infinity
+    this.#endWake?.()
+    if (!this.#loader.isPaced || !host.environment.isHidden?.()) return this.#notBeforeMs
+    this.#endWake = host.environment.onWake(this.advance)
+    return Infinity
+  }
+
+  #setTimer(atMs: number, nowMs: number): void {
+    this.#timer?.cancel()
+    if (atMs === Infinity) return
+    this.#timer = this.#host.environment.clock.after(atMs - nowMs, () => {
+      this.#firedMs = atMs
+      this.advance()
+    })
+  }
+
+  #start(startMs: number): void {
+    const loader = this.#loader
+    this.#phase = 'idle'
+    // A load without a connection does not replace the repeat that it has cancelled.
+    this.#isOutdated =
+      loader.isSending?.() === true || (this.#repeats > 0 && !this.#host.isConfirmed())
+    this.#running = new AbortController()
+    const attempt = this.#attempt(this.#running, startMs)
+    loader.hold?.(attempt)
+  }
+
+  async #attempt(running: AbortController, startMs: number): Promise<void> {
+    const loader = this.#loader
+    const { environment } = this.#host
+    const covers = this.#host.isConfirmed() ? this.#losses : this.#covered
+    const loaded = new Promise((resolve) => resolve(loader.load(running.signal)))
+    let failure: { readonly error: unknown } | undefined
     try {
-      await inTime(loaded, environment.clock, signal, TIMEOUT_MS)
+      await inTime(loaded, environment.clock, running.signal, TIMEOUT_MS)
     } catch (error) {
-      if (!signal.aborted) failure = parts.report(error)
+      failure = { error }
+    }
+    if (running !== this.#running) return
+    const nowMs = this.#nowMs
+    // A slow query gets as much rest as it has taken. The limit is for a device that has slept meanwhile.
+    const tookMs = Math.min(nowMs - startMs, TIMEOUT_MS)
+    if (loader.isPaced)
+      this.#notBeforeMs = startMs + Math.max(INTERVAL_MS, failure ? 0 : 2 * tookMs)
+    if (failure || this.#isOutdated || loader.isSending?.()) this.#backOff(nowMs)
+    else this.#repeats = 0
+    this.hasFailed = failure !== undefined
+    this.#running = undefined
+    if (failure) {
+      running.abort()
       // A late response replaces newer data.
       loaded.then(
-        () => signal.aborted || parts.again(),
+        () => this.queue(),
         () => undefined,
       )
-    }
-    if (signal.aborted) return
-    this.#running = undefined
-    // A slow query gets as much rest as it has taken. The limit is for a device that has slept meanwhile.
-    const tookMs = Math.min(elapsedMs(environment.clock) - startMs, TIMEOUT_MS)
-    if (parts.isPaced) this.#notBeforeMs = startMs + Math.max(INTERVAL_MS, failure ? 0 : 2 * tookMs)
-    if (failure || this.#isOutdated || parts.isSending?.()) {
-      this.#isDue = this.#isUrgent
-      const waitMs = repeatDelayMs(this.#repeats++, () => environment.random())
-      this.#wait(waitMs, () => parts.again())
-    } else this.#repeats = 0
-    const [wasBehind, failed] = [this.isBehind, this.failure]
-    this.failure = failure
-    if (!failure) this.#covered = covers
-    if (failure !== failed || wasBehind !== this.isBehind) parts.changed()
+    } else this.#covered = covers
     this.advance()
+    if (failure) (loader.failed ?? this.#host.failed)(failure.error)
+  }
+
+  #backOff(nowMs: number): void {
+    const ceilingMs = Math.min(FIRST_CEILING_MS * 2 ** this.#repeats++, LAST_CEILING_MS)
+    this.#repeatMs = nowMs + narrowJitter(ceilingMs, () => this.#host.environment.random())
+    if (this.#phase !== 'urgent') this.#phase = 'backoff'
   }
 }

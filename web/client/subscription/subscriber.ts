@@ -14,7 +14,7 @@ import { isAfter, justBefore } from './cursor.ts'
 import type { Cursor, From } from './cursor.ts'
 import type { Decoder } from './decoder.ts'
 import type { Reader } from './feed.ts'
-import { Loads, type LoadsHost, type LoadsParts } from './loads.ts'
+import { Loads, type Loader, type LoadsHost } from './loads.ts'
 import type { BufferOptions, Waiting } from './message-buffer.ts'
 import { Sequence } from './sequence.ts'
 import type {
@@ -107,6 +107,7 @@ export class Subscriber extends Handle implements Untyped {
   readonly #sequence = new Sequence()
   readonly #onStale: Loads | undefined
   readonly #onChange: Loads | undefined
+  /** Those two. A binding may add its own to {@link Subscriber.host}. */
   readonly #loads: Loads[]
   readonly #backlog: Backlog
   #caughtUp = deferred()
@@ -142,19 +143,23 @@ export class Subscriber extends Handle implements Untyped {
     this.#delivered = cursor.position
     this.host = {
       environment,
-      report: (cause) => {
+      loads: new Set(),
+      isConfirmed: () => this.isConfirmed,
+      queue: () => this.error ?? parts.outages.defer(this.#dequeue, this),
+      changed: () => this.isConfirmed && this.show('live'),
+      failed: (cause) => {
         const message = `The load has failed: ${String(cause)}`
         const pause = { kind, name, nameBytes, code: 'LOADFAILED', message, cause }
         events.report(cause)
         events.emit('paused', pause)
-        return pause
+        this.emit('paused', pause)
       },
     }
-    this.#onStale = this.#loadsOf(options.onStale, {
+    this.#onStale = this.#loadsOf('onStale', {
       isSending: () => parts.isSending(name),
       hold: (until) => this.#sequence.run(until, this.#delivered, () => this.#noteRoom()),
     })
-    this.#onChange = this.#loadsOf(options.onChange, { isPaced: true })
+    this.#onChange = this.#loadsOf('onChange', { isPaced: true })
     this.#loads = [this.#onStale, this.#onChange].filter((each) => each !== undefined)
     if (cursor.position && !this.hasLoads) {
       this.#loadedAt = cursor.position
@@ -206,9 +211,9 @@ export class Subscriber extends Handle implements Untyped {
     return this.#loads.length > 0
   }
 
-  /** An {@link invalidate} waits for its time. */
+  /** A call of `onStale` is still to start. */
   get isReloadDue(): boolean {
-    return this.#parts.outages.isDue(this)
+    return this.#onStale?.isWaiting === true
   }
 
   get dropped(): number {
@@ -258,33 +263,31 @@ export class Subscriber extends Handle implements Untyped {
     if (status === 'live' && !this.wasReady) {
       this.loadedMs ??= outages.nowMs
       // No call may come from within `subscribe`.
-      if (this.hasLoads) queueMicrotask(this.#load)
+      if (this.hasLoads) queueMicrotask(() => this.#loadFirst())
       this.fallBehind()
     }
     if (status === 'live' && !this.error) this.#checkOutage()
     super.enter(status)
     outages.advance(this)
-    for (const loads of this.#loads) loads.advance()
+    for (const loads of this.host.loads) loads.advance()
   }
 
   reload(): void {
     // Later, so that a framework has applied the change of the query.
     queueMicrotask(() => {
-      if (!this.error) for (const loads of this.#loads) loads.run(this.status !== 'denied')
+      if (this.error) return
+      for (const loads of this.#loads) loads.run(this.status === 'denied' ? 'due' : 'urgent')
     })
   }
 
-  /** Runs the loads, or a binding's `onReload`, when it is this page's time to reload. Causes that come before then share the call. */
+  /** Runs the loads when it is this page's time to reload. Causes that come before then share the call. */
   invalidate(): void {
-    this.#parts.outages.defer(this.#load, this)
+    for (const loads of this.#loads) loads.queue()
   }
 
-  /** Changes may have been missed, so the next {@link enter} shows `pending` until the loads have run again. */
+  /** Changes may have been missed, so it is `pending` until the loads have run again. */
   fallBehind(): void {
-    const { hasLoad = () => true } = this.#parts.options
-    if (hasLoad('onStale')) this.#onStale?.fallBehind()
-    if (hasLoad('onChange')) this.#onChange?.fallBehind()
-    this.isBehind = this.#loads.some(({ isBehind }) => isBehind)
+    for (const loads of this.#loads) loads.fallBehind()
   }
 
   /** Delivers a message once it is decoded: to the handler, the listeners, then the buffer. */
@@ -324,7 +327,6 @@ export class Subscriber extends Handle implements Untyped {
       if (this.#hasLoaded && this.hasLoads && !kept) {
         this.fallBehind()
         this.invalidate()
-        if (this.isConfirmed) this.enter('live')
       }
       this.emit('gap', gap)
     })
@@ -337,29 +339,22 @@ export class Subscriber extends Handle implements Untyped {
     // Its position stays before the messages that the application will never get.
     cursor.position = isClosed ? this.#taken : (this.#sequence.position ?? cursor.position)
     this.#sequence.clear()
-    for (const loads of this.#loads) loads.stop()
-    this.isBehind = false
+    for (const loads of this.host.loads) loads.stop()
     this.#caughtUp.reject(error)
     this.#backlog.buffer.end(isClosed ? undefined : error)
     super.end(error)
   }
 
-  #loadsOf(load: (() => unknown) | undefined, traits: Partial<LoadsParts>): Loads | undefined {
-    const loads: Loads | undefined =
-      load &&
-      new Loads({
-        ...this.host,
-        ...traits,
-        load,
-        isConfirmed: () => this.isConfirmed,
-        again: () => this.invalidate(),
-        changed: () => {
-          this.isBehind = this.#loads.some(({ isBehind }) => isBehind)
-          if (this.isConfirmed) this.enter('live')
-          if (loads?.failure) this.emit('paused', loads.failure)
-        },
-      })
-    return loads
+  protected override isBehind(): boolean {
+    return [...this.host.loads].some((loads) => loads.isBehind)
+  }
+
+  #loadsOf(name: 'onStale' | 'onChange', traits: Omit<Loader, 'load'>): Loads | undefined {
+    const { [name]: load, hasLoad = () => true } = this.#parts.options
+    // The callback gets no argument: it may be a function with optional parameters, such as SWR's `mutate`.
+    return (
+      load && new Loads(this.host, { ...traits, load: () => load(), isUsed: () => hasLoad(name) })
+    )
   }
 
   get #taken(): Position | undefined {
@@ -369,14 +364,20 @@ export class Subscriber extends Handle implements Untyped {
       : (this.#sequence.position ?? this.#parts.cursor.position)
   }
 
-  readonly #load = (): void => {
-    const { options, outages } = this.#parts
-    this.#hasLoaded = true
-    this.#loadedAt = undefined
-    this.loadedMs = outages.nowMs
-    if (this.error) return
-    for (const loads of this.#loads) loads.run()
-    options.onReload?.()
+  /** A page's first load waits for no assigned time. */
+  #loadFirst(): void {
+    for (const loads of this.#loads) loads.isQueued = true
+    this.#dequeue()
+  }
+
+  readonly #dequeue = (): void => {
+    // The repeat of one load says nothing about the other's data.
+    if (this.#loads.every(({ isQueued }) => isQueued)) {
+      this.#hasLoaded = true
+      this.#loadedAt = undefined
+      this.loadedMs = this.#parts.outages.nowMs
+    }
+    if (!this.error) for (const loads of this.host.loads) loads.dequeue()
   }
 
   /** A position alone cannot show that the state is older than an outage, since the head of a gateway stands still during one. */
@@ -388,7 +389,7 @@ export class Subscriber extends Handle implements Untyped {
     const { loadedMs = nowMs, position } = this
     if (loadedMs >= last.endMs && !(this.#loadedAt && isAfter(last.head, this.#loadedAt))) return
     this.fallBehind()
-    if (this.hasLoads) this.invalidate()
+    this.invalidate()
     options.onOutage?.({ spanMs: Math.ceil(nowMs - Math.min(loadedMs, last.endMs)), position })
   }
 
