@@ -49,7 +49,9 @@ export function environmentOf(WebSocketClass?: WebSocketConstructor): Environmen
       get: () => inStorage((storage) => storage.getItem(key)) ?? undefined,
       set: (value) => inStorage((storage) => storage.setItem(key, value)),
     }),
-    isHidden: () => surroundings.document?.visibilityState === 'hidden',
+    ...(surroundings.document && {
+      isHidden: () => surroundings.document?.visibilityState === 'hidden',
+    }),
     isOffline: () => surroundings.navigator?.onLine === false,
     onWake(callback) {
       const visible = (): void => {

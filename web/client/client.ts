@@ -510,7 +510,9 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
       this.#stopPulse = undefined
       this.#forgetReasons()
     } else {
-      this.#stopPulse ??= startPulse(this.#connection, this.#environment, this.#settings)
+      this.#stopPulse ??= startPulse(this.#connection, this.#environment, this.#settings, () => {
+        for (const handle of this.#handles) handle.refresh()
+      })
     }
     this.#serveOutbox()
     for (const check of this.#waiters.splice(0)) check()

@@ -96,7 +96,7 @@ export interface Environment {
     connection: { readonly state: ConnectionState },
   ): Promise<Trace | undefined>
   tabValue?(key: string): TabValue
-  /** The page is not visible. {@link Environment.onWake} reports its return. */
+  /** The page is not visible. {@link Environment.onWake} reports its return. Only a page has this method. */
   isHidden?(): boolean
   /** The device reports no network. The report may be wrong. */
   isOffline(): boolean

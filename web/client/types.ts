@@ -58,8 +58,9 @@ export type RecordedMessage<Data = Uint8Array> = Message<Data> & { readonly posi
 export type MessageHandler<Data = Uint8Array> = (message: Message<Data>) => void
 
 /**
- * - `pending`: there is no connection, it has not confirmed the name yet, the server cannot deliver now, or a load has failed. Temporary errors are retried.
- * - `live`: a message that is published now arrives.
+ * - `pending`: there is no connection, it has not confirmed the name yet, the server cannot deliver now, or a load has failed or is late.
+ *   Temporary errors are retried.
+ * - `live`: a message that is published now arrives, and the data of `onChange` is current.
  * - `denied`: refused or taken away; retried with the next connection or token, or by `retry()`.
  * - `ended`: finished, or refused from the start.
  */

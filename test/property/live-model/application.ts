@@ -12,6 +12,10 @@ export class Application {
   /** The longest query, and the share of queries that fail. */
   slowestMs = 300
   failing = 0
+  /** The share of queries that never end. */
+  hanging = 0
+  /** While it is set, the changing lists are read from this copy of the rows. */
+  cache
   #forbidden = new Set()
   #dice
 
@@ -38,25 +42,31 @@ export class Application {
   }
 
   /** Takes the position, and reads the rows at some moment of the query. */
-  async query({ core }, { user }, read) {
+  async query({ core }, { user }, read, channel) {
     const dice = this.#dice
     const from = formatPosition(core.history.head)
     const [fails, tookMs] = [dice.unit() < this.failing, dice.below(this.slowestMs)]
     const beforeMs = dice.below(tookMs)
     await sleep(beforeMs)
-    const result = read(this.rows, from)
+    const result = read((CHANNELS.changing.includes(channel) && this.cache) || this.rows, from)
+    if (dice.unit() < this.hanging) await new Promise(() => undefined)
     await sleep(tookMs - beforeMs)
     if (fails || !this.isMember(user)) throw new Error('the query failed')
     return result
   }
 
-  /** Adds or updates a row. Another request can commit later and publish sooner. */
-  write(instance, channel) {
+  /** Adds or updates a row. */
+  commit(channel) {
     const rows = this.rows[channel]
     const id = CHANNELS.growing.includes(channel)
       ? rows.length
       : this.#dice.below(Math.min(rows.length + 1, 8))
-    const row = (rows[id] = { id, version: (rows[id]?.version ?? 0) + 1 })
+    return (rows[id] = { id, version: (rows[id]?.version ?? 0) + 1 })
+  }
+
+  /** Another request can commit later and publish sooner. */
+  write(instance, channel) {
+    const row = this.commit(channel)
     return this.#afterCommit(instance, (core) =>
       core.publish('channel', Buffer.from(channel), Buffer.from(JSON.stringify(row))),
     )

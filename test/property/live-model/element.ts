@@ -27,7 +27,7 @@ export function installDom(time) {
 }
 
 /** An element that htmx reloads: one request at a time, and the last trigger is queued. @param reload Fetches, and returns the swap. */
-export function openElement(client, attributes, reload, onStatus) {
+export function openElement(client, attributes, reload, bound) {
   const triggers = ['respcast:stale', 'respcast:message']
   const element = new Element({ ...attributes, 'hx-get': '/', 'hx-trigger': triggers.join() })
   const report = (type, ctx) => document.dispatchEvent(new CustomEvent(type, { detail: { ctx } }))
@@ -39,6 +39,8 @@ export function openElement(client, attributes, reload, onStatus) {
     const request = { method: 'GET', action: '/', abort: aborted.resolve }
     const ctx = (running = { sourceElement: element, sourceEvent, request })
     report('htmx:before:request', ctx)
+    // The element's 5 s count from the start of the reload.
+    bound.changed()
     const swap = await Promise.race([reload().catch(() => undefined), aborted.promise])
     if (swap) ctx.response = { status: 200 }
     swap?.()
@@ -49,7 +51,7 @@ export function openElement(client, attributes, reload, onStatus) {
   }
 
   for (const type of triggers) element.addEventListener(type, send)
-  const show = ({ status }) => onStatus((element.attributes.status = status))
+  const show = ({ status }) => bound.status((element.attributes.status = status))
   const { signal } = new AbortController()
   void new ElementSubscription({ element, client, prefix: '', htmlAt: Infinity, signal, show })
   return element

@@ -1,10 +1,39 @@
 import type { Edit } from '../../support/mutated.ts'
 
 const LOADS = 'web/client/subscription/loads.ts'
+const COVERAGE = 'web/client/subscription/coverage.ts'
 const NOTICES = 'server/access/client/outage-notice.ts'
 
 /** Faults to plant, each with the model's finding. */
 export const MUTANTS: readonly (Edit & { readonly breaks: RegExp })[] = [
+  {
+    name: 'a message that waits for a load leaves the page live',
+    breaks: /onChange is live and over 5 s behind/,
+    file: COVERAGE,
+    search: 'Math.min(this.#oldestMs, this.expiresMs) + GRACE_MS',
+    replace: 'this.expiresMs + GRACE_MS',
+  },
+  {
+    name: 'a slow reload leaves the element live',
+    breaks: /element is live and over 5 s behind/,
+    file: COVERAGE,
+    search: 'Math.min(this.#oldestMs, this.expiresMs) + GRACE_MS',
+    replace: 'this.expiresMs + GRACE_MS',
+  },
+  {
+    name: 'data never expires',
+    breaks: /over a minute old/,
+    file: LOADS,
+    search: 'loader.maxAgeMs ?? Infinity',
+    replace: 'Infinity',
+  },
+  {
+    name: 'a hidden page stays live past its age',
+    breaks: /over a minute old/,
+    file: COVERAGE,
+    search: 'nowMs >= this.#deadlineMs || (isExpired && isHidden)',
+    replace: 'nowMs >= (isHidden ? this.#oldestMs + GRACE_MS : this.#deadlineMs)',
+  },
   {
     name: 'a failed load counts as done',
     breaks: /live and wrong/,
@@ -21,7 +50,7 @@ export const MUTANTS: readonly (Edit & { readonly breaks: RegExp })[] = [
   },
   {
     name: 'a message during a call of onChange causes no further one',
-    breaks: /onChange is live and wrong/,
+    breaks: /is (pending|live and wrong)/,
     file: LOADS,
     search: '(this.hasFailed && !this.#running)',
     replace: 'this.hasFailed || this.#running',

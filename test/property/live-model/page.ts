@@ -43,8 +43,9 @@ export class Page {
     if (isOffline) for (const cut of this.#sockets) cut()
   }
 
-  request(read) {
-    return this.#fetch((instance) => this.#application.query(instance, this, read))
+  /** @param channel Names a list that may be cached. */
+  request(read, channel = '') {
+    return this.#fetch((instance) => this.#application.query(instance, this, read, channel))
   }
 
   async #token(body, signal) {

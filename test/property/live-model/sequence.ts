@@ -1,4 +1,4 @@
-// One seed's run: writes and faults, then calm, and the check that every live page equals the database.
+// One seed's run: writes and faults, then calm, and the check that every live page equals the database. `bound.ts` checks throughout.
 
 import { isDeepStrictEqual } from 'node:util'
 import { sleep, SUBTLE } from '../../support/client/site.ts'
@@ -15,8 +15,8 @@ const PAUSES_MS = [0, 0, 5, 30, 100, 400, 1500, 5000]
 
 /** The promise: so long after the last fault, every page is right. */
 const CALM_MS = 120_000
-/** It then sends no request for this long. */
-const QUIET_MS = 70_000
+/** In this further time, a list with a maximum age sends at most so many requests, and any other none. */
+const QUIET = { ms: 70_000, requests: 3 }
 
 function write({ application, dice }, instance = application.pick()) {
   if (!instance) return
@@ -36,6 +36,23 @@ export const FAULTS = {
     await sleep(dice.pick([2000, 20_000]))
     application.slowestMs = 300
   },
+  async 'hung loads'({ application, dice }) {
+    application.hanging = dice.pick([0.3, 1])
+    await sleep(dice.pick([500, 5000, 70_000]))
+    application.hanging = 0
+  },
+  /** A worker dies after its commit, and nothing reports that. */
+  async 'lost publishes'({ application, dice }) {
+    application.commit(dice.pick(CHANNELS.changing))
+    await sleep(dice.pick([0, 80_000]))
+  },
+  async caches({ application, dice }) {
+    for (let count = dice.pick([1, 5, 20]); count > 0; count--) {
+      application.cache = structuredClone(application.rows)
+      await sleep(dice.pick([1000, 10_000]))
+    }
+    application.cache = undefined
+  },
   async 'offline pages'({ pages, dice }) {
     const page = dice.pick(pages)
     page.setOffline(true)
@@ -45,7 +62,7 @@ export const FAULTS = {
   async 'hidden pages'({ pages, dice }) {
     const page = dice.pick(pages)
     page.setHidden(true)
-    await sleep(dice.pick([1000, 20_000]))
+    await sleep(dice.pick([1000, 20_000, 100_000]))
     page.setHidden(false)
   },
   async restarts({ application, dice }) {
@@ -99,6 +116,8 @@ const EVENTS = [
 function problemOf({ view, user, kind }, application) {
   const { status } = view.state()
   const name = `a page with ${kind}`
+  view.bound?.check()
+  if (view.bound?.violation) return `${name} ${view.bound.violation}`
   if (!application.isMember(user))
     return status === 'denied' ? undefined : `${name} is ${status} for a removed member`
   if (status !== 'live') return `${name} is ${status}`
@@ -127,7 +146,7 @@ export async function play(seed, { faults = [], views = Object.keys(VIEWS) } = {
     pages.push(new Page(application, dice, dice.pick(USERS), kind))
   try {
     await time.pass(1500)
-    for (const kind of [...views, ...views]) open(kind)
+    for (const kind of [...views, dice.pick(views)]) open(kind)
     const names = faults.length > 0 ? faults : Object.keys(FAULTS).filter(() => dice.oneIn(3))
     const running = new Set()
     for (let steps = 4 + dice.below(30); steps > 0; steps--) {
@@ -140,11 +159,15 @@ export async function play(seed, { faults = [], views = Object.keys(VIEWS) } = {
     }
     while (running.size > 0) await time.pass(500)
     await time.pass(CALM_MS)
-    const wrong = pages.map((page) => problemOf(page, application)).find(Boolean)
+    const problem = () => pages.map((page) => problemOf(page, application)).find(Boolean)
+    const wrong = problem()
+    if (wrong) return wrong
     const before = pages.map(({ requests }) => requests)
-    if (!wrong) await time.pass(QUIET_MS)
-    const busy = pages.find(({ requests }, at) => requests > before[at])
-    return wrong ?? (busy && `a page with ${busy.kind} keeps sending requests`)
+    await time.pass(QUIET.ms)
+    const busy = pages.find(
+      ({ requests, view }, at) => requests - before[at] > (view.hasAge ? QUIET.requests : 0),
+    )
+    return busy ? `a page with ${busy.kind} keeps sending requests` : problem()
   } finally {
     for (const { client } of pages) client.close()
     for (const instance of application.instances) if (instance.core) instance.stop(false)

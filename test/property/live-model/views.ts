@@ -1,9 +1,10 @@
 // The ways in which the manual keeps a list live. Each returns what it shows, and what it should show.
 
 import { channelStore, subscriptionGroup } from '../../../web/bindings/store/index.ts'
+import { Bound } from './bound.ts'
 import { openElement } from './element.ts'
 
-/** Rows of the first two are updated. The others only grow. Only `doc:*` has history. */
+/** Rows of the first two are updated, and their lists may be cached or lose a publish unnoticed. The others only grow. Only `doc:*` has history. */
 export const CHANNELS = {
   changing: ['doc:tickets', 'order:tickets'],
   growing: ['doc:posts', 'order:posts'],
@@ -17,52 +18,66 @@ const select = (rows, { isOpen, page }) =>
     .filter(({ version }) => !isOpen || version % 2 === 0)
     .slice(page * PAGE_ROWS, (page + 1) * PAGE_ROWS)
 
-function subscribe({ client }, dice, channel, options) {
+function subscribe({ client }, dice, channel, options, onStatus = (_status) => undefined) {
   if (dice.oneIn(2)) {
-    const subscription = client.subscribe(channel, options.onMessage ?? options, options)
+    const all = { ...options, on: { status: onStatus } }
+    const subscription = client.subscribe(channel, options.onMessage ?? all, all)
     return () => subscription
   }
   const store = subscriptionGroup(client)(channel, options)
-  store.subscribe(() => undefined)
+  store.subscribe(() => onStatus(store.snapshot().status))
   return store.snapshot
+}
+
+const anyQuery = (dice) => ({ isOpen: dice.oneIn(2), page: dice.below(2) })
+
+/** Without `max-age`, nothing repairs a lost publish, and so its channel loses none. */
+const elementWith = (attributes) => (page, dice) => {
+  const hasAge = 'max-age' in attributes
+  const channel = dice.pick(hasAge ? CHANNELS.changing : CHANNELS.growing)
+  const bound = new Bound({ hasAge })
+  let shown = []
+  async function reload() {
+    const requestedMs = Date.now()
+    const rows = await page.request((all) => [...all[channel]], channel)
+    return () => ((shown = rows), bound.shown(requestedMs))
+  }
+  const element = openElement(page.client, { ...attributes, name: channel }, reload, bound)
+  const state = () => element.attributes
+  return { channel, state, bound, hasAge, shown: () => shown, expected: (rows) => rows[channel] }
 }
 
 export const VIEWS = {
   /** A table with a filter and paging. */
   onChange(page, dice) {
     const channel = dice.pick(CHANNELS.changing)
+    const bound = new Bound({ hasAge: true })
     let [query, shown] = [{ isOpen: false, page: 0 }, []]
-    const state = subscribe(page, dice, channel, {
+    const options = {
+      onMessage: () => bound.changed(),
       async onChange() {
-        const asked = query
-        shown = await page.request((rows) => select(rows[channel], asked))
+        const [asked, requestedMs] = [query, Date.now()]
+        shown = await page.request((rows) => select(rows[channel], asked), channel)
+        bound.shown(requestedMs)
       },
-    })
+    }
+    const state = subscribe(page, dice, channel, options, (status) => bound.status(status))
     return {
       channel,
       state,
+      bound,
+      hasAge: true,
       shown: () => shown,
       expected: (rows) => select(rows[channel], query),
       browse() {
-        query = { isOpen: dice.oneIn(2), page: dice.below(2) }
+        query = anyQuery(dice)
         state().reload()
       },
     }
   },
 
-  element(page, dice) {
-    const channel = dice.pick(CHANNELS.growing)
-    let shown = []
-    const reload = () =>
-      page.request((rows) => [...rows[channel]]).then((rows) => () => (shown = rows))
-    const element = openElement(page.client, { name: channel }, reload, () => undefined)
-    return {
-      channel,
-      state: () => element.attributes,
-      shown: () => shown,
-      expected: (rows) => rows[channel],
-    }
-  },
+  element: elementWith({}),
+  'element with max-age': elementWith({ 'max-age': '60' }),
 
   onStale(page, dice) {
     const channel = dice.pick(CHANNELS.growing)

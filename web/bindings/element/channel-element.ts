@@ -11,7 +11,7 @@ const scriptsRan = new Promise((resolve) => {
 
 /** `<respcast-channel name="team:7">`: subscribes while it is in the document, and dispatches DOM events. */
 export class ChannelElement extends HTMLElement {
-  static readonly observedAttributes = ['name', 'turbo', 'status', 'error']
+  static readonly observedAttributes = ['name', 'turbo', 'max-age', 'status', 'error']
 
   #shown: Shown = { status: 'pending' }
   #running: AbortController | undefined

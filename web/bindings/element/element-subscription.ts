@@ -48,6 +48,7 @@ export class ElementSubscription {
     const { element, client, prefix, htmlAt, signal } = (this.#parts = parts)
     this.#name = element.getAttribute('name') ?? ''
     if (!this.#name) throw new TypeError('<respcast-channel> needs a name')
+    const staleAgeMs = maxAgeMsOf(element)
     const turbo = element.getAttribute('turbo')
     if (turbo !== null) signal.addEventListener('abort', connectToTurbo(element))
     const inherited = takeOver(this.#name, htmlAt, turbo ?? htmxAttribute(element, 'get'))
@@ -57,6 +58,7 @@ export class ElementSubscription {
     this.#isContinued = inherited !== undefined
     const store = new SubscriptionStore<string>(client, prefix + this.#name, {
       codec: 'text',
+      staleAgeMs,
       // A reload replaces the element at each message, which must not dim it.
       hasLoad: () => !this.#isContinued || htmlAt < freshness.gapAt,
       onMessage: (message) => this.#receive(message),
@@ -160,6 +162,16 @@ export class ElementSubscription {
     this.#dispatched.add(event)
     this.#parts.element.dispatchEvent(event)
   }
+}
+
+/** Reads `max-age`. It is off by default, because a swap can destroy what a person has typed. @throws {TypeError} */
+function maxAgeMsOf(element: Element): number {
+  const text = element.getAttribute('max-age')
+  if (text === null) return Infinity
+  if (Number(text) > 0) return 1000 * Number(text)
+  throw new TypeError(
+    `<respcast-channel> needs seconds in max-age, such as "60", but has "${text}"`,
+  )
 }
 
 /** JSON as its value, and anything else as text. */

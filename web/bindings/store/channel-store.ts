@@ -252,7 +252,7 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
     denied: (denial) => this.denied(denial),
     caughtUp: () => {
       this.change({ loading: false, position: this.#subscription?.position })
-      if (this.#subscription?.isConfirmed) this.#confirmed()
+      if (this.#subscription?.isConfirmed) this.confirmed()
       this.#recover()
     },
     paused: (paused) => this.change({ paused }),
@@ -420,14 +420,11 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
 
   #status(status: SubscriptionStatus): void {
     this.changeStatus(status, this.#subscription !== undefined)
-    if (status === 'live') this.#confirmed()
+    if (status === 'live') this.confirmed()
   }
 
-  /** The server has confirmed the subscription, which may still be `pending` for a reload. */
-  #confirmed(): void {
-    const { denial, paused } = this.state
-    if (denial) this.change({ denial: undefined })
-    if (paused && paused.code !== 'LOADFAILED') this.change({ paused: undefined })
+  protected override confirmed(): void {
+    super.confirmed()
     // A component that is shown again still has its old value, followed by a gap.
     const stoppedMs = this.#stoppedMs
     this.#stoppedMs = undefined

@@ -21,7 +21,7 @@ const DENIAL_FIELDS = ['status', 'denial', 'error'] as const
 /** The part of a store's state that reports a denial. */
 export interface DenialState {
   readonly status: SubscriptionStatus
-  /** The last denial, until the name is live again. */
+  /** The last denial, until the server confirms the name again. */
   readonly denial: Denial | undefined
   /** The temporary error that keeps the name `pending`. */
   readonly paused?: Pause | undefined
@@ -133,6 +133,13 @@ export abstract class LingeringStore<State extends DenialState> implements Store
     else if (status !== 'ended' || this.#state.status !== 'denied') change({ status })
     // The client was closed, so nothing is on its way.
     if (status === 'ended' && isHeld) change({ loading: false })
+  }
+
+  /** The server has confirmed the name, which may still be `pending` for a load. */
+  protected confirmed(): void {
+    const { denial, paused } = this.#state
+    if (denial) this.change({ denial: undefined } as Partial<State>)
+    if (paused && paused.code !== 'LOADFAILED') this.change({ paused: undefined } as Partial<State>)
   }
 
   /** Takes a denial. If a component shows it, the client prints nothing, and the text for people would hide a setup mistake. */

@@ -16,7 +16,7 @@ export interface SubscriptionListOptions<Data = unknown, Name = string> extends 
 > {
   /** Load a channel's data here. It is called for each channel when it is first live, and whenever its messages may have been missed. */
   readonly onStale?: ((channel: Name) => unknown) | undefined
-  /** The same, and also after a message of that channel. */
+  /** The same, and also after a message of that channel. It runs on a timer only if you set `maxAgeMs`. */
   readonly onChange?: ((channel: Name) => unknown) | undefined
 }
 
@@ -40,10 +40,14 @@ export function subscriptionGroup(
   let held = new Map<string, Store<SubscriptionSnapshot>>()
   let current: GroupStore
 
-  const memberOf = (name: string, { codec }: GroupOptions): Store<SubscriptionSnapshot> =>
+  const memberOf = (
+    name: string,
+    { codec, maxAgeMs = Infinity }: GroupOptions,
+  ): Store<SubscriptionSnapshot> =>
     held.get(name) ??
     new SubscriptionStore(client, name, {
       codec,
+      maxAgeMs,
       onMessage: (message) => isFirst(message) && deliver(current.options, message),
       hasLoad: (load) => current.options[load] !== undefined,
       onStale: () => current.options.onStale?.(name),

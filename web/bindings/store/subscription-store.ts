@@ -11,8 +11,10 @@ import { LingeringStore, retryWhenAllowed, type DenialState } from './lingering-
 export interface SubscriptionOptions<Data = unknown> {
   /** Gets every message, in order. */
   readonly onMessage?: ((message: Message<Data>) => unknown) | undefined
-  /** Reload your list here, and throw if that fails. It runs as `onStale` does, and after messages too: at most once a second, while the page is visible. */
+  /** Reload your list here, and throw if that fails. It runs as `onStale` does, after messages (at most once a second), and once a minute. */
   readonly onChange?: (() => unknown) | undefined
+  /** The longest time between two calls of `onChange`, as in `client.subscribe`. It is read when a channel is subscribed. */
+  readonly maxAgeMs?: number | undefined
   /**
    * Load the data that your handlers change here. It is called when the channel is first confirmed, and whenever messages may have been missed or
    * publishes have failed. Messages wait for its promise. The status is `pending` until it succeeds. If it throws, it is repeated.
@@ -49,7 +51,8 @@ export function deliver<Data>(
 
 /** Passes the messages of one channel to callbacks, while it has listeners. */
 export class SubscriptionStore<Data = unknown> extends LingeringStore<SubscriptionSnapshot> {
-  options: Omit<EventSubscriptionOptions<Data>, 'enabled'> & Pick<BindingOptions, 'hasLoad'>
+  options: Omit<EventSubscriptionOptions<Data>, 'enabled'> &
+    Pick<BindingOptions, 'hasLoad' | 'staleAgeMs'>
   readonly #client: AnyClient
   readonly #name: Bytes | null | undefined
   #subscription: Subscriber | undefined
@@ -89,6 +92,8 @@ export class SubscriptionStore<Data = unknown> extends LingeringStore<Subscripti
     const options: Omit<SubscribeOptions, 'schema'> & BindingOptions = {
       ...this.binding,
       ...(this.options.codec && { codec: this.options.codec }),
+      maxAgeMs: this.options.maxAgeMs,
+      staleAgeMs: this.options.staleAgeMs,
       hasLoad: (name) => this.options[name] !== undefined && this.options.hasLoad?.(name) !== false,
       onStale: () => {
         // From here on, a change of the query needs `reload`.
@@ -101,6 +106,7 @@ export class SubscriptionStore<Data = unknown> extends LingeringStore<Subscripti
           this.changeStatus(status, this.#subscription !== undefined)
           if (status === 'live') this.change({ loading: false })
         },
+        caughtUp: () => this.#subscription?.isConfirmed && this.confirmed(),
         denied: (denial) => this.denied(denial),
         paused: (paused) => this.change({ paused }),
       },

@@ -26,12 +26,14 @@ interface PulseSettings {
  * received for long, when the page wakes up, and when a timer shows that time has jumped. A link that stays silent is replaced.
  * A busy link gets a `PING` at the same interval, to keep the start of a possible gap recent.
  *
+ * @param woke Called when the page may have slept, and its timers with it.
  * @returns A function that stops the checks.
  */
 export function startPulse(
   connection: Connection,
   environment: Environment,
   settings: PulseSettings,
+  woke: () => void,
 ): () => void {
   const { clock } = environment
   // A heartbeat of 0 probes at every check; it must not make the checks spin.
@@ -66,6 +68,7 @@ export function startPulse(
 
   /** The page may have slept, or the network changed: ends a wait, and probes the link. */
   function wake(): void {
+    woke()
     connection.wake()
     void probe(0)
   }

@@ -19,6 +19,8 @@ export interface BindingOptions {
   readonly onOutage?: (span: Gap) => void
   /** Reports whether the application has this callback. A binding always passes its own. */
   readonly hasLoad?: (name: 'onStale' | 'onChange') => boolean
+  /** As `maxAgeMs`, but for `onStale`, which is the element's reload. */
+  readonly staleAgeMs?: number | undefined
   /** See `Subscriber.loadedMs`. Given by a binding that continues an earlier subscription. */
   readonly loadedMs?: number | undefined
 }
@@ -166,6 +168,11 @@ export class Handle extends Target {
       this.#ready.resolve()
     }
     this.show(status)
+  }
+
+  /** Checks its status again, after the server's state or the clock has changed. */
+  refresh(): void {
+    if (this.isConfirmed) this.enter('live')
   }
 
   /** Rejects `ready`, if it is pending. */

@@ -58,7 +58,7 @@ export class Outages {
       this.last = { id, endMs: this.nowMs - Number(agoMs), head: parsePosition(textOf(head)) }
       this.#parts.ended(Number(agoMs))
     } else return
-    for (const handle of this.#parts.handles()) if (handle.isConfirmed) handle.enter('live')
+    for (const handle of this.#parts.handles()) handle.refresh()
   }
 
   offline(): void {

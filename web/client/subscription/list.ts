@@ -30,6 +30,8 @@ export function subscribeToList(
 ): SubscriptionList {
   const members = new Map<string, Member>()
   const isFirst = firstCopies()
+  // A hundred channels would cost a hundred loads a minute.
+  const { maxAgeMs = Infinity } = options
   let isEnded = false
   const take = (message: Message<unknown>): unknown => isFirst(message) && handler?.(message)
   const set = (channels: readonly string[]): void => {
@@ -42,7 +44,7 @@ export function subscribeToList(
       const [onStale, onChange] = [options.onStale, options.onChange].map(
         (load?: (channel: string) => unknown) => load && (() => load(name)),
       )
-      members.set(name, add(name, take, { ...options, onStale, onChange }))
+      members.set(name, add(name, take, { ...options, onStale, onChange, maxAgeMs }))
     }
   }
   const all = async (of: (member: Member) => Promise<void>): Promise<void> => {

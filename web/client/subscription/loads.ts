@@ -1,20 +1,14 @@
 // The one state machine behind `onChange`, `onStale`, a store's `onGap` and the element's reloads. It decides when a load runs, and
 // whether the application's data is behind. A subscription shows that as `pending`, and the bindings show the subscription's status.
 
-import { narrowJitter } from '../../../shared/base/backoff.ts'
 import { inTime } from '../call-options.ts'
 import { elapsedMs } from '../elapsed.ts'
 import type { ClientTimer, Environment } from '../environment.ts'
+import { Coverage } from './coverage.ts'
+import { Pace } from './pace.ts'
 
 /** A slower load counts as failed, so that it cannot hold up messages for good. */
 export const TIMEOUT_MS = 30_000
-
-/** The least time between the starts of two paced loads. */
-const INTERVAL_MS = 1000
-
-/** Twice the first and the longest wait before a repeat. */
-const FIRST_CEILING_MS = 2000
-const LAST_CEILING_MS = 60_000
 
 /** The subscription whose status shows the state of its loads. */
 export interface LoadsHost {
@@ -33,8 +27,10 @@ export interface LoadsHost {
 export interface Loader {
   /** @param signal Aborts when the load has timed out, or the subscription has ended. */
   load(signal: AbortSignal): unknown
-  /** Messages cause the loads, so they keep an interval, and wait for a hidden page. */
+  /** Messages cause the loads, so they keep an interval. */
   readonly isPaced?: boolean
+  /** A visible page also loads when the last success began this long ago. */
+  readonly maxAgeMs?: number | undefined
   /** False while it only stands in for a callback that the application has not passed. */
   isUsed?(): boolean
   /** Reports whether the data lacks something although a load may have succeeded. */
@@ -52,7 +48,7 @@ export interface Loader {
 /**
  * The phase of the next load. Another can be running in any of them.
  *
- * - `idle`: none is needed, or it is only {@link Loads.isQueued | queued}.
+ * - `idle`: none is needed until the data expires, or it is only {@link Loads.isQueued | queued}.
  * - `backoff`: the last one must be repeated. In time → `idle`, and queued.
  * - `due`: it waits for its pace, and for a confirmed subscription. Starting it → `idle`.
  * - `urgent`: the application has asked, so it waits only for the running one.
@@ -66,21 +62,18 @@ export class Loads {
   /** A load waits for the time that the server assigns, which spreads those of many pages. One that runs earlier does not replace it. */
   isQueued = false
   readonly #loader: Loader
+  readonly #coverage = new Coverage()
+  readonly #pace = new Pace(() => this.#host.environment.random())
   #host: LoadsHost
   #phase: Phase = 'idle'
   #running: AbortController | undefined
   /** The running load may lack a change that no handler will get. */
   #isOutdated = false
-  /** How often changes may have been missed, and how many of those times a load has made up for. */
-  #losses = 0
-  #covered = 0
   #repeats = 0
   #repeatMs = 0
-  #notBeforeMs = 0
   #timer: ClientTimer | undefined
   /** The time for which the last timer has fired. A timer can be early, and an application's tests may fake only the timers. */
   #firedMs = 0
-  #endWake: (() => void) | undefined
 
   constructor(host: LoadsHost, loader: Loader) {
     this.#host = host
@@ -90,7 +83,8 @@ export class Loads {
 
   /** The application's data may be out of date. */
   get isBehind(): boolean {
-    return this.hasFailed || this.#covered < this.#losses || this.#loader.isIncomplete?.() === true
+    const isUncovered = this.#coverage.isBehind(this.#nowMs, this.#isHidden) && this.#isUsed
+    return isUncovered || this.hasFailed || this.#loader.isIncomplete?.() === true
   }
 
   /** A load is still to start. */
@@ -108,7 +102,7 @@ export class Loads {
 
   /** Counts as behind until a load has succeeded that begins later. The caller sees to it that one runs. */
   fallBehind(): void {
-    if (this.#loader.isUsed?.() !== false) this.#losses++
+    if (this.#isUsed) this.#coverage.lose()
     this.#host.changed()
   }
 
@@ -126,13 +120,16 @@ export class Loads {
   }
 
   run(phase: 'due' | 'urgent' = 'due'): void {
+    if (phase === 'urgent') this.#coverage.change(this.#nowMs)
     if (this.#phase !== 'urgent') this.#phase = phase
     this.advance()
   }
 
   /** Takes a message. Those that arrive together share a load, and none shortens a backoff. */
   change(): void {
-    if (this.#phase !== 'idle' || (this.hasFailed && !this.#running)) return
+    this.#coverage.change(this.#nowMs)
+    const isDue = this.#phase === 'due' || this.#phase === 'urgent'
+    if (isDue || (this.hasFailed && !this.#running)) return
     this.#phase = 'due'
     queueMicrotask(this.advance)
   }
@@ -150,9 +147,9 @@ export class Loads {
       this.isQueued = true
     }
     if (this.isQueued) this.#host.queue()
-    if (this.#startMs <= nowMs) this.#start(nowMs)
-    this.#setTimer(this.#phase === 'backoff' ? this.#repeatMs : this.#startMs, nowMs)
+    if (this.#startMs(nowMs) <= nowMs) this.#start(nowMs)
     this.#host.changed()
+    this.#setTimer(nowMs)
   }
 
   /** A load that was still to succeed is queued again, in case the subscription restarts. */
@@ -161,7 +158,6 @@ export class Loads {
     this.#phase = 'idle'
     this.hasFailed = false
     this.#timer?.cancel()
-    this.#endWake?.()
     this.#running?.abort()
     this.#running = undefined
   }
@@ -170,25 +166,37 @@ export class Loads {
     return Math.max(elapsedMs(this.#host.environment.clock), this.#firedMs)
   }
 
-  /** When the next load starts, unless an event comes first. */
-  get #startMs(): number {
-    const host = this.#host
-    if (this.#running) return Infinity
-    if (this.#phase === 'urgent') return 0
-    if (this.#phase !== 'due' || !host.isConfirmed()) return Infinity
-    this.#endWake?.()
-    if (!this.#loader.isPaced || !host.environment.isHidden?.()) return this.#notBeforeMs
-    this.#endWake = host.environment.onWake(this.advance)
-    return Infinity
+  get #isHidden(): boolean {
+    return this.#host.environment.isHidden?.() === true
   }
 
-  #setTimer(atMs: number, nowMs: number): void {
+  get #isUsed(): boolean {
+    return this.#loader.isUsed?.() !== false
+  }
+
+  /** When the next load starts, unless an event comes first. */
+  #startMs(nowMs: number): number {
+    if (this.#running) return Infinity
+    if (this.#phase === 'urgent') return 0
+    if (this.#phase === 'backoff' || !this.#host.isConfirmed()) return Infinity
+    const isHidden = this.#isHidden
+    if (this.#phase === 'due') return this.#loader.isPaced ? this.#pace.startMs(nowMs, isHidden) : 0
+    if (isHidden || this.hasFailed || !this.#isUsed) return Infinity
+    return Math.max(this.#coverage.expiresMs, this.#pace.startMs(nowMs, false))
+  }
+
+  #setTimer(nowMs: number): void {
+    const host = this.#host
+    const timesMs = host.isConfirmed() ? [this.#startMs(nowMs), ...this.#coverage.turnsMs] : []
+    if (this.#phase === 'backoff') timesMs.push(this.#repeatMs)
+    const atMs = Math.min(...timesMs.filter((ms) => ms > nowMs))
     this.#timer?.cancel()
     if (atMs === Infinity) return
-    this.#timer = this.#host.environment.clock.after(atMs - nowMs, () => {
+    this.#timer = host.environment.clock.after(atMs - nowMs, () => {
       this.#firedMs = atMs
       this.advance()
     })
+    this.#timer.unref?.()
   }
 
   #start(startMs: number): void {
@@ -197,6 +205,8 @@ export class Loads {
     // A load without a connection does not replace the repeat that it has cancelled.
     this.#isOutdated =
       loader.isSending?.() === true || (this.#repeats > 0 && !this.#host.isConfirmed())
+    this.#coverage.begin(startMs, this.#host.isConfirmed())
+    this.#pace.began(startMs, this.#isHidden)
     this.#running = new AbortController()
     const attempt = this.#attempt(this.#running, startMs)
     loader.hold?.(attempt)
@@ -205,7 +215,6 @@ export class Loads {
   async #attempt(running: AbortController, startMs: number): Promise<void> {
     const loader = this.#loader
     const { environment } = this.#host
-    const covers = this.#host.isConfirmed() ? this.#losses : this.#covered
     const loaded = new Promise((resolve) => resolve(loader.load(running.signal)))
     let failure: { readonly error: unknown } | undefined
     try {
@@ -215,29 +224,29 @@ export class Loads {
     }
     if (running !== this.#running) return
     const nowMs = this.#nowMs
-    // A slow query gets as much rest as it has taken. The limit is for a device that has slept meanwhile.
+    // The limit is for a device that has slept meanwhile.
     const tookMs = Math.min(nowMs - startMs, TIMEOUT_MS)
-    if (loader.isPaced)
-      this.#notBeforeMs = startMs + Math.max(INTERVAL_MS, failure ? 0 : 2 * tookMs)
-    if (failure || this.#isOutdated || loader.isSending?.()) this.#backOff(nowMs)
-    else this.#repeats = 0
+    this.#pace.ended(startMs, failure ? 0 : tookMs)
+    if (failure || this.#isOutdated || loader.isSending?.()) {
+      this.#repeatMs = nowMs + this.#pace.repeatDelayMs(this.#repeats++)
+      if (this.#phase !== 'urgent') this.#phase = 'backoff'
+    } else this.#repeats = 0
     this.hasFailed = failure !== undefined
     this.#running = undefined
     if (failure) {
       running.abort()
-      // A late response replaces newer data.
-      loaded.then(
-        () => this.queue(),
-        () => undefined,
-      )
-    } else this.#covered = covers
+      loaded.then(this.#answeredLate, () => undefined)
+    } else {
+      this.#coverage.succeed(tookMs, this.#isHidden)
+      this.#coverage.expiresMs = this.#pace.expiresMs(startMs, loader.maxAgeMs ?? Infinity)
+    }
     this.advance()
     if (failure) (loader.failed ?? this.#host.failed)(failure.error)
   }
 
-  #backOff(nowMs: number): void {
-    const ceilingMs = Math.min(FIRST_CEILING_MS * 2 ** this.#repeats++, LAST_CEILING_MS)
-    this.#repeatMs = nowMs + narrowJitter(ceilingMs, () => this.#host.environment.random())
-    if (this.#phase !== 'urgent') this.#phase = 'backoff'
+  /** A load that has timed out may have replaced newer data. */
+  readonly #answeredLate = (): void => {
+    this.fallBehind()
+    this.queue()
   }
 }

@@ -50,7 +50,7 @@ export type FollowArguments<Data, More = unknown> =
 interface ListOptions<Data, Name> extends Omit<Options<Data>, 'onStale' | 'onChange'> {
   /** Load a channel's state here. It is called for each channel when it is first live, and after a gap or an outage. */
   readonly onStale?: ((channel: Name) => unknown) | undefined
-  /** The same, and also after a message of that channel. */
+  /** The same, and also after a message of that channel. It runs on a timer only if you set `maxAgeMs`. */
   readonly onChange?: ((channel: Name) => unknown) | undefined
 }
 

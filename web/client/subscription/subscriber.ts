@@ -5,6 +5,7 @@ import { deferred } from '../deferred.ts'
 import type { Environment } from '../environment.ts'
 import { ClosedError, OverflowError } from '../errors.ts'
 import type { RespcastError } from '../errors.ts'
+import { numberError } from '../number-options.ts'
 import { Handle } from '../registry/handle.ts'
 import type { BindingOptions, HandleParts } from '../registry/handle.ts'
 import type { Outage, Outages } from '../registry/outages.ts'
@@ -16,6 +17,7 @@ import type { Decoder } from './decoder.ts'
 import type { Reader } from './feed.ts'
 import { Loads, type Loader, type LoadsHost } from './loads.ts'
 import type { BufferOptions, Waiting } from './message-buffer.ts'
+import { MAX_AGE_MS } from './pace.ts'
 import { Sequence } from './sequence.ts'
 import type {
   Gap,
@@ -49,8 +51,10 @@ export interface SubscribeOptions {
    * wait for its promise. The subscription is `pending` until it succeeds. If it throws, it is repeated.
    */
   readonly onStale?: (() => unknown) | undefined
-  /** Reload a list here. It runs as `onStale` does, and after messages too: at most once a second, while the page is visible. It holds no message back. */
+  /** Reload a list here. It runs as `onStale` does, after messages (at most once a second), and once a minute. It holds no message back. */
   readonly onChange?: (() => unknown) | undefined
+  /** The longest time between two calls of `onChange` in a visible page. Default 60,000, or `Infinity` (off) without a `document`. */
+  readonly maxAgeMs?: number | undefined
   /** Limits of the buffer for `for await`. */
   readonly buffer?: BufferOptions
   /** Ends the subscription when it is aborted. */
@@ -155,11 +159,15 @@ export class Subscriber extends Handle implements Untyped {
         this.emit('paused', pause)
       },
     }
+    const { maxAgeMs = environment.isHidden ? MAX_AGE_MS : Infinity } = options
+    if (typeof maxAgeMs !== 'number' || !(maxAgeMs > 0))
+      throw numberError('maxAgeMs', 'a positive number or Infinity', maxAgeMs)
     this.#onStale = this.#loadsOf('onStale', {
+      maxAgeMs: options.staleAgeMs,
       isSending: () => parts.isSending(name),
       hold: (until) => this.#sequence.run(until, this.#delivered, () => this.#noteRoom()),
     })
-    this.#onChange = this.#loadsOf('onChange', { isPaced: true })
+    this.#onChange = this.#loadsOf('onChange', { isPaced: true, maxAgeMs })
     this.#loads = [this.#onStale, this.#onChange].filter((each) => each !== undefined)
     if (cursor.position && !this.hasLoads) {
       this.#loadedAt = cursor.position

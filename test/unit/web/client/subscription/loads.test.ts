@@ -1,41 +1,5 @@
-import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import { subscriptionGroup } from '../../../../../web/bindings/store/index.ts'
-import { systemClock } from '../../../../../web/client/browser-environment.ts'
-import { TestServer } from '../../../../../web/testing/index.ts'
-import { memoryClient } from '../../../../support/client/memory-client.ts'
-
-function inBinding(client, names, options) {
-  const store = subscriptionGroup(client)(names, options)
-  const end = store.subscribe(() => {})
-  return { end, state: store.snapshot }
-}
-function inClient(client, names, options) {
-  const subscription = client.subscribe(names, options.onMessage ?? options, options)
-  return { end: subscription.unsubscribe, state: () => subscription }
-}
-const WAYS = {
-  client: (client, options) => inClient(client, 'a', options),
-  'client with a list': (client, options) => inClient(client, ['a'], options),
-  binding: (client, options) => inBinding(client, 'a', options),
-  'binding with a list': (client, options) => inBinding(client, ['a'], options),
-}
-const pass = (ms) => vi.advanceTimersByTimeAsync(ms)
-
-function connected(environment = {}) {
-  vi.useFakeTimers()
-  onTestFinished(() => void vi.useRealTimers())
-  const server = new TestServer({ history: { a: {} } })
-  const client = memoryClient(
-    server.WebSocket,
-    { token: 'any', codec: 'json' },
-    { clock: systemClock, ...environment },
-  )
-  onTestFinished(() => client.close())
-  const [errors, pauses] = [[], []]
-  client.on('error', (error) => errors.push(error))
-  client.on('paused', (pause) => pauses.push(pause))
-  return { server, client, errors, pauses }
-}
+import { describe, expect, test, vi } from 'vitest'
+import { connected, pass, WAYS } from '../../../../support/client/loads-bed.ts'
 
 const HANDLERS = {
   events: (add) => ({ on: { added: add } }),
@@ -131,11 +95,8 @@ describe.each(Object.keys(WAYS).flatMap((way) => Object.keys(HANDLERS).map((kind
 describe.each(Object.keys(WAYS))('onChange in a %s', (way) => {
   /** A page that has loaded once, and has been quiet since. */
   async function start(queryMs = 300, more = {}) {
-    const page = { shown: -1, isHidden: false, wake() {}, failures: 0, running: 0, mostRunning: 0 }
-    const scene = connected({
-      isHidden: () => page.isHidden,
-      onWake: (callback) => ((page.wake = callback), () => {}),
-    })
+    const page = { shown: -1, failures: 0, running: 0, mostRunning: 0 }
+    const scene = connected()
     const startsMs = []
     let version = 0
     const view = WAYS[way](scene.client, {
@@ -191,18 +152,6 @@ describe.each(Object.keys(WAYS))('onChange in a %s', (way) => {
     change()
     await pass(5000)
     expect(page.shown).toBe(2501)
-  })
-
-  test('waits while the page is hidden', async () => {
-    const { change, page, startsMs } = await start()
-    page.isHidden = true
-    for (const _ of 'abc') await pass(change() && 5000)
-    page.wake()
-    expect(startsMs).toEqual([])
-    page.isHidden = false
-    page.wake()
-    await pass(5000)
-    expect([startsMs.length, page.shown]).toEqual([1, 3])
   })
 
   test('is pending with the cause until a repeat succeeds, and backs off in spite of messages', async () => {
@@ -273,3 +222,22 @@ test.each(Object.keys(WAYS))(
     expect([state().status, onStale.mock.calls.length]).toEqual(['live', 4])
   },
 )
+
+test.each(Object.keys(WAYS))('in a %s, a failed onChange repeats only itself', async (way) => {
+  const { client } = connected()
+  const onStale = vi.fn<() => void>()
+  const onChange = vi.fn<() => Promise<void>>().mockRejectedValueOnce(new Error('no database'))
+  const { state } = WAYS[way](client, { onStale, onChange })
+  await pass(10_000)
+  const args = way.includes('list') ? ['a'] : []
+  expect([onChange.mock.calls, onStale.mock.calls]).toEqual([[args, args], [args]])
+  expect(state().status).toBe('live')
+})
+
+test('a member who returns is not shown a denial while the loads fail', async () => {
+  const { server, client } = connected()
+  const { state } = WAYS.binding(client, { onChange: () => Promise.reject(new Error('down')) })
+  for (const step of ['deny', 'allow']) await pass(1000).then(() => server[step]('a'))
+  await pass(1000)
+  expect([state().status, state().error]).toEqual(['pending', undefined])
+})
