@@ -7,10 +7,12 @@ export type AsJson<Value> = Value extends string | number
       ? { [Key in keyof Value]: AsJson<Value[Key]> }
       : Value
 
+const PROMISE = 'a Promise that was not awaited'
+
 /**
  * `JSON.stringify` that loses no data unnoticed. It applies `toJSON`, and omits undefined properties.
  *
- * @param converts For `publish`: of nested values, it rejects only bytes, and a `Set` or `Map` with items. The rest converts as in JSON.
+ * @param converts For `publish`: of nested values, it rejects only bytes, a promise, and a `Set` or `Map` with items. The rest converts as in JSON.
  * @throws {TypeError} With the path of the value. The message continues a sentence, as in "The payload ...".
  */
 export function jsonOf(root: unknown, converts = false): string {
@@ -38,9 +40,10 @@ export function jsonOf(root: unknown, converts = false): string {
   }
 }
 
-/** Names bytes, or a `Set` or `Map` with items. @param given Returns the value before its `toJSON`, which a `Buffer` has. */
+/** Names bytes, a promise, or a `Set` or `Map` with items. @param given Returns the value before its `toJSON`, which a `Buffer` has. */
 function containerKind(value: unknown, given: () => unknown): string | undefined {
   if (typeof value !== 'object' || value === null) return undefined
+  if (isThenable(value)) return PROMISE
   const tag = tagOf(value)
   if (tag === 'Set' || tag === 'Map')
     return (value as ReadonlySet<unknown>).size === 0 ? undefined : tag
@@ -58,15 +61,21 @@ function lostKind(given: unknown, value: unknown): string | undefined {
   if (Array.isArray(value)) return undefined
   const tag = tagOf(value)
   if (typeof value !== 'object') return tag
+  if (isThenable(value)) return PROMISE
   const prototype = Reflect.getPrototypeOf(value)
   if (tag === 'Object' && !(prototype && Reflect.getPrototypeOf(prototype))) return undefined
   if (/^(String|Number|Boolean)$/.test(tag)) return lostKind(given, value.valueOf())
-  if (/^(Map|Set|Error|Promise)$/.test(tag)) return tag
+  if (/^(Map|Set|Error)$/.test(tag)) return tag
   if (Object.keys(value).length > 0) return undefined
   if (tag !== 'Object') return tag
   // Its data is private, or inherited.
   const hasMembers = Reflect.ownKeys(prototype ?? {}).some((name) => name !== 'constructor')
   return hasMembers ? 'an instance without own properties' : undefined
+}
+
+/** A query builder is one too, and has properties of its own. */
+function isThenable(value: object): boolean {
+  return typeof Reflect.get(value, 'then') === 'function'
 }
 
 function tagOf(value: unknown): string {

@@ -36,7 +36,6 @@ const CONVERTED = [
   ...[NaN, -Infinity, Symbol('a'), undefined, new Date(NaN)].map((value) => [[value], [null]]),
   [Array(1), [null]],
   [[Object.assign(new Error('a'), { code: 1 })], [{ code: 1 }]],
-  [[Promise.resolve(1)], [{}]],
 ]
 
 const PLACES = [

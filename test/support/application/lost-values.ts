@@ -16,7 +16,7 @@ export const LOST: readonly unknown[] = [
   ...[new Headers({ a: 'b' }), new URLSearchParams('a=b'), [1].values()],
 ]
 
-/** Collections and bytes, inside an object: a page's `publish` sends bytes as they are. */
+/** Collections, bytes and promises, inside an object: a page's `publish` sends bytes as they are. */
 export const CONTAINERS: readonly unknown[] = [
   ...[
     new Set('a'),
@@ -26,4 +26,6 @@ export const CONTAINERS: readonly unknown[] = [
   ],
   ...[new ArrayBuffer(8), new SharedArrayBuffer(1), new DataView(new ArrayBuffer(1))],
   ...[new Uint8Array(0), Float32Array.of(1), Buffer.of(1), new Blob(['a']), new File(['a'], 'a')],
+  // oxlint-disable-next-line unicorn/no-thenable -- A query builder that was not awaited.
+  ...[Promise.resolve(1), { table: 'rows', then() {} }],
 ].map((value) => ({ value }))
