@@ -14,14 +14,13 @@ import type { Subscriber } from '../../core/pubsub/subscriber.ts'
 import { encodePush } from '../../core/resp/push.ts'
 import { Client } from './client.ts'
 import type { ClientTable } from './clients.ts'
+import { LossBackoff } from './loss-backoff.ts'
 
 const CHECK_MS = 250
 /** A shorter problem is no outage: a publisher's retries cover it. */
 const MIN_OUTAGE_MS = 1_000
 /** The parts of a gateway recover one by one. A pause waits this long for the end of its outage, so that pages reload once. */
 const RECOVERY_MS = 5_000
-/** Single losses cause an outage at most this often, so that a crash loop cannot keep every page reloading. */
-const LOSS_INTERVAL_MS = 60_000
 /** By then, a heartbeat has taken an outage to the peers. */
 const SHARING_MS = 5_000
 
@@ -63,6 +62,7 @@ export class OutageNotices {
   readonly #scopesOf = new Map<Subscriber, PausedScope[]>()
   readonly #sentScopes = new WeakMap<Client, string>()
   readonly #sentEndMs = new WeakMap<Client, number>()
+  readonly #losses = new LossBackoff()
   #announcedEndMs: number | undefined
   #failingSinceMs: number | undefined
   /** When a publish of the embedding application last failed, by the shared clock. */
@@ -167,13 +167,10 @@ export class OutageNotices {
     const { brokerStatus, history, sharedClock } = this.#parts
     // Until then, it does not know the outages that its peers have reported.
     if (brokerStatus.problems.length > 0 || history.hasStarted === false) return
-    const lostMs = this.#lostMs
     const nowMs = Math.floor(sharedClock.wallMs())
-    const lastMs = history.outage?.endMs ?? 0
-    if (lostMs > lastMs && nowMs >= Math.max(lostMs, lastMs + LOSS_INTERVAL_MS)) {
-      history.outage = { endMs: nowMs, head: history.head }
-      this.#reportedMs = nowMs
-    }
+    if (!this.#losses.isDue(this.#lostMs, history.outage?.endMs ?? 0, nowMs)) return
+    history.outage = { endMs: nowMs, head: history.head }
+    this.#reportedMs = nowMs
   }
 
   /** @returns True if a pause begins or ends. */

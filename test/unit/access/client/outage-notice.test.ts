@@ -80,18 +80,29 @@ const LOSSES = {
 }
 
 test.each(Object.keys(LOSSES))(
-  '%s is an outage, and further ones share one a minute later',
+  '%s is an outage, and so is a second one within 5 s',
   async (name) => {
     const scene = await start()
     const { pass } = scene
     LOSSES[name](scene)
     expect(pass(1000)).toBe('outage 7-9')
-    for (let count = 0; count < 5; count++) {
-      LOSSES[name](scene)
-      expect(pass(10_000)).toBe('')
-    }
-    expect([pass(10_000), pass(600_000)]).toEqual(['outage 7-9', ''])
+    LOSSES[name](scene)
+    expect([pass(4000), pass(600_000)]).toEqual(['outage 7-9', ''])
     expect((await scene.subscriber()).first).toBe('subscribe a outage 7-9')
+  },
+)
+
+test.each(Object.keys(LOSSES))(
+  'a loop of %s is an outage a minute, until a quiet minute',
+  async (name) => {
+    const scene = await start()
+    const lose = (ms) => (LOSSES[name](scene), scene.pass(ms))
+    const outagesIn = (seconds) =>
+      Array.from({ length: seconds * 4 }, () => lose(250)).filter(Boolean)
+    expect(outagesIn(120).length).toBeLessThan(8)
+    expect(outagesIn(300)).toHaveLength(5)
+    expect(scene.pass(70_000)).toBe('outage 7-9')
+    expect([lose(4000), lose(4000)]).toEqual(['outage 7-9', 'outage 7-9'])
   },
 )
 
@@ -117,6 +128,8 @@ test('it holds a loss until it has reported it, and its peers have had time to h
   pass(10_000)
   expect(notices.holdsLoss).toBe(false)
   notices.publishFailed({ retry: true })
-  expect([pass(30_000), notices.holdsLoss]).toEqual(['', true])
+  pass(500)
+  notices.publishFailed({ retry: true })
+  expect([pass(1000), notices.holdsLoss]).toEqual(['', true])
   expect([pass(60_000), notices.holdsLoss]).toEqual(['outage 7-9', false])
 })
