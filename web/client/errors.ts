@@ -14,6 +14,7 @@ import type { SchemaIssue } from '../../shared/base/standard-schema.ts'
  * - `ERR_DECODE`: a codec could not read a payload, or a schema rejected it; the message was not delivered.
  * - `ERR_LIMIT`: the server does not take a command of this size; it was not sent.
  * - `ERR_OVERFLOW`: a subscription that was told to end rather than to lose messages was not read fast enough; the send queue is full.
+ * - `ERR_GAP`: a subscription may have missed messages, and the application has nothing that handles it.
  */
 export type RespcastErrorCode =
   | 'ERR_NOT_ONLINE'
@@ -27,6 +28,7 @@ export type RespcastErrorCode =
   | 'ERR_DECODE'
   | 'ERR_LIMIT'
   | 'ERR_OVERFLOW'
+  | 'ERR_GAP'
 
 /** The cause of an error that no reply explains. A command that may not be repeated changes it to `UNKNOWN`. */
 const CAUSES: Readonly<Record<RespcastErrorCode, string>> = {
@@ -41,6 +43,7 @@ const CAUSES: Readonly<Record<RespcastErrorCode, string>> = {
   ERR_DECODE: 'BADRESPONSE',
   ERR_LIMIT: 'TOOLARGE',
   ERR_OVERFLOW: 'NOROOM',
+  ERR_GAP: 'GAP',
 }
 
 /** An error of the client library: `code` is stable, `message` is for people. Each kind has a class of its own. */

@@ -252,6 +252,6 @@ export interface ClientEvents {
    * server tells of together.
    */
   readonly gap: Gap
-  /** A handler, a listener or the token provider failed, a message was invalid, or the server rejected a command that no call waits for. */
+  /** A handler, a listener or the token provider failed, a message was invalid, nothing handles a gap, or the server rejected a command that no call waits for. */
   readonly error: unknown
 }

@@ -148,6 +148,7 @@ describeInChromium('<respcast-channel>', (browser) => {
     ['no meta tag', ELEMENT, '', 'needs <meta name="respcast"'],
     ['no name', '<respcast-channel></respcast-channel>', META, 'needs a name'],
     ['no Turbo', ELEMENT.replace('>', ' turbo>'), META, 'needs Turbo'],
+    ['a max-age of 1m', ELEMENT.replace('>', ' max-age="1m">'), META, 'needs seconds in max-age'],
     ['half of the CSRF setup', ELEMENT, withMeta('data-csrf-cookie="a"'), 'data-csrf-header'],
     ['another user', ELEMENT, withMeta('data-user="bob"'), 'User mismatch'],
     ['an unknown channel', ELEMENT.replace('team', 'teem'), META, '"teem:7" is denied'],

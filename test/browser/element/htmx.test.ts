@@ -130,11 +130,26 @@ describeInChromium('<respcast-channel> with htmx', (browser) => {
       site.answer = never.pass
       await site.add('later')
       await never.reached
-      await site.page.clock.fastForward(30_000)
+      await site.page.clock.fastForward(5000)
       await site.assertStatus('pending')
+      await site.page.clock.fastForward(25_000)
       site.answer = (html) => html
       await site.assertRows()
       await site.assertStatus('live')
+    })
+
+    test('with max-age, shows a row that was never published, and stays live', async () => {
+      const change = (html) => html.replace(' hx-get', ' max-age="1" hx-get')
+      const site = await start(change(element([])), change)
+      await site.assertRows()
+      await site.assertStatus('live')
+      await site.page.evaluate(`globalThis.seen = new Set()
+        setInterval(() => seen.add(document.querySelector('respcast-channel').getAttribute('status')))`)
+      for (const row of ['first', 'second']) {
+        site.rows.push(row)
+        await site.assertRows()
+      }
+      expect(await site.page.evaluate('[...seen]')).toEqual(['live'])
     })
 
     test.each(['message', 'message throttle:0.2s', 'event:moved'])(

@@ -87,6 +87,13 @@ describeInChromium('<respcast-channel> with Turbo', (browser) => {
     await site.assertStatus('live')
   })
 
+  test('with max-age, shows a row that was never published', async () => {
+    const site = await start({ attribute: 'turbo="/rows" max-age="1"' })
+    await site.assertStatus('live')
+    site.rows.push('unpublished')
+    await site.assertRows()
+  })
+
   test("reloads with Turbo's Accept header, and with one that tells it from a visit", async () => {
     const site = await start()
     await expect

@@ -50,9 +50,9 @@ export function openElement(client, attributes, reload, bound) {
     if (next) void send(next)
   }
 
-  for (const type of triggers) element.addEventListener(type, send)
+  for (const type of triggers) element.addEventListener(type, (event) => void send(event))
   const show = ({ status }) => bound.status((element.attributes.status = status))
   const { signal } = new AbortController()
-  void new ElementSubscription({ element, client, prefix: '', htmlAt: Infinity, signal, show })
-  return element
+  const parts = { element, client, prefix: '', htmlAt: Infinity, signal, show }
+  return Object.assign(element, { subscription: new ElementSubscription(parts) })
 }

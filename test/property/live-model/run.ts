@@ -1,7 +1,7 @@
 /**
  * Checks that every page that says `live` equals the database: seeded runs of an application on two embedded instances, in virtual time.
  *
- * `npm run chaos -- live [--count N --seed S]`: N runs (2,000) from seed S. Exits with 1 if a page ends wrong, or keeps sending requests.
+ * `npm run chaos -- live [--count N --seed S]`: N runs (2,000) from seed S. Exits with 1 if a page breaks its bound, ends wrong, or keeps sending requests.
  *
  * - `--fault NAME` and `--view NAME`, each repeatable, choose from `sequence.ts` and `views.ts`.
  * - `--against DIR` runs the sources of another checkout.

@@ -27,13 +27,13 @@ export const WAYS = {
 export const pass = (ms) => vi.advanceTimersByTimeAsync(ms)
 
 /** A client of a server in memory, on fake timers. */
-export function connected(environment = {}) {
+export function connected(environment = {}, options = {}, serverOptions = {}) {
   vi.useFakeTimers()
   onTestFinished(() => void vi.useRealTimers())
-  const server = new TestServer({ history: { a: {} } })
+  const server = new TestServer({ history: { a: {} }, ...serverOptions })
   const client = memoryClient(
     server.WebSocket,
-    { token: 'any', codec: 'json' },
+    { token: 'any', codec: 'json', ...options },
     { clock: systemClock, ...environment },
   )
   onTestFinished(() => client.close())

@@ -41,7 +41,7 @@ export class ElementSubscription {
   readonly #dispatched = new WeakSet<Event>()
   /** The next call of `onStale` is the first of an element that replaces a live one. */
   #isContinued: boolean
-  #reloadTimer: ReturnType<typeof setTimeout> | undefined
+  #isReloadDelayed = false
 
   /** @throws {TypeError} For a mistake in the element's attributes. */
   constructor(parts: Parts) {
@@ -134,15 +134,21 @@ export class ElementSubscription {
       if (message.isFromBackend) this.#stream(data, 0)
       else {
         warnOfReload(message.channel, message.sender)
-        this.#reloadTimer ??= setTimeout(() => {
-          this.#reloadTimer = undefined
-          this.#subscription.invalidate()
-        }, RELOAD_DELAY_MS)
+        this.#reloadSoon()
       }
     }
     this.#dispatch('message', data)
     // The prefix keeps a publisher from choosing the type of a DOM event.
     if (named) this.#dispatch(`event:${named.event}`, named.data)
+  }
+
+  #reloadSoon(): void {
+    if (this.#isReloadDelayed) return
+    this.#isReloadDelayed = true
+    setTimeout(() => {
+      this.#isReloadDelayed = false
+      this.#subscription.invalidate()
+    }, RELOAD_DELAY_MS)
   }
 
   #changed(isGap: boolean): void {

@@ -236,8 +236,8 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
         this.#recover()
       },
       isIncomplete: () => {
-        const { onGap, reloadOnGap } = this.reaction
-        return this.#recovery.needsSnapshot && (onGap !== undefined || reloadOnGap !== false)
+        const keepsHole = this.reaction.reloadOnGap === false && !this.reaction.onGap
+        return this.#recovery.needsSnapshot && !keepsHole
       },
     })
     this.#reloads.loads.moveTo(subscription.host)

@@ -70,7 +70,9 @@ export abstract class LingeringStore<State extends DenialState> implements Store
     if (this.#key !== undefined && !this.#running.has(this)) this.#join()
     return () => {
       if (!this.#listeners.delete(listener)) return
-      if (this.#listeners.size === 0) this.#linger = setTimeout(() => this.#leave(), LINGER_MS)
+      if (this.#listeners.size > 0) return
+      if (this.lingers) this.#linger = setTimeout(() => this.#leave(), LINGER_MS)
+      else queueMicrotask(() => this.hasListeners || this.#leave())
     }
   }
 
@@ -92,6 +94,9 @@ export abstract class LingeringStore<State extends DenialState> implements Store
   /** The fields to show while the whole client has no access. A provider's client is then `idle`, so its handles are not denied. */
   protected readonly withoutLogin: Partial<State> = {}
 
+  /** False: it stops unless a listener returns at once, as in StrictMode. */
+  protected readonly lingers: boolean = true
+
   /** The state for the store's own use: reading it does not count for {@link binding}. */
   protected get state(): State {
     return this.#state
@@ -111,7 +116,10 @@ export abstract class LingeringStore<State extends DenialState> implements Store
   protected abstract start(): void
   protected abstract stop(): void
 
-  protected change(change: Partial<State>): void {
+  /** The name or the whole login has been denied. */
+  protected lostAccess(): void {}
+
+  protected change(change: Partial<State> | Partial<DenialState>): void {
     this.#state = { ...this.#state, ...change }
     this.#snapshot = undefined
     if (this.#isScheduled) return
@@ -125,26 +133,26 @@ export abstract class LingeringStore<State extends DenialState> implements Store
 
   /** Takes the status of the store's handle. @param isHeld False if the store has given the handle up. */
   protected changeStatus(status: SubscriptionStatus, isHeld: boolean): void {
-    const change = (fields: Partial<DenialState>): void => this.change(fields as Partial<State>)
     this.#wasLive ||= status === 'live'
-    if (status !== 'pending' && this.#state.paused) change({ paused: undefined })
+    if (status !== 'pending' && this.#state.paused) this.change({ paused: undefined })
     const isLoggingIn = status === 'pending' && this.#state.denial?.code === NO_LOGIN
-    if (status === 'live' || isLoggingIn) change({ status, denial: undefined })
-    else if (status !== 'ended' || this.#state.status !== 'denied') change({ status })
+    if (status === 'live' || isLoggingIn) this.change({ status, denial: undefined })
+    else if (status !== 'ended' || this.#state.status !== 'denied') this.change({ status })
     // The client was closed, so nothing is on its way.
-    if (status === 'ended' && isHeld) change({ loading: false })
+    if (status === 'ended' && isHeld) this.change({ loading: false })
   }
 
   /** The server has confirmed the name, which may still be `pending` for a load. */
   protected confirmed(): void {
     const { denial, paused } = this.#state
-    if (denial) this.change({ denial: undefined } as Partial<State>)
-    if (paused && paused.code !== 'LOADFAILED') this.change({ paused: undefined } as Partial<State>)
+    if (denial) this.change({ denial: undefined })
+    if (paused && paused.code !== 'LOADFAILED') this.change({ paused: undefined })
   }
 
   /** Takes a denial. If a component shows it, the client prints nothing, and the text for people would hide a setup mistake. */
   protected denied(denial: Denial): void {
-    this.change({ denial, loading: false } as Partial<State>)
+    this.change({ denial, loading: false })
+    this.lostAccess()
     if (denial.code === NO_LOGIN || (this.#wasLive && denial.code === 'NOPERM')) return
     void this.binding.rendered?.().then(() => {
       if (this.binding.showsDenial?.()) return warnOfSetup(this.#client as RespcastClient, denial)
@@ -172,6 +180,7 @@ export abstract class LingeringStore<State extends DenialState> implements Store
       if (text === this.#loginError) return
       this.#loginError = text
       this.change({})
+      if (text !== undefined) this.lostAccess()
     })
   }
 

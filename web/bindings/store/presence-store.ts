@@ -126,6 +126,7 @@ export class PresenceStore<Info> extends LingeringStore<PresenceResult<Info>> {
     // A denial of the channel usually comes with one of the room. Otherwise the client prints it.
     const options: { codec: 'bytes' } & BindingOptions = {
       codec: 'bytes',
+      overlooksGaps: () => false,
       showsDenial: () => this.state.denial !== undefined,
       rendered: () => this.decided(),
     }

@@ -2,7 +2,7 @@ import { firstCopies, namesIn, statusOfAll } from '../../client/subscription/lis
 import type { Bytes } from '../../client/types.ts'
 import type { AnyClient } from './channel-store.ts'
 import type { Store } from './store.ts'
-import { deliver, SubscriptionStore } from './subscription-store.ts'
+import { deliver, gapListenerIn, overlooksGaps, SubscriptionStore } from './subscription-store.ts'
 import type {
   EventSubscriptionOptions,
   SubscriptionOptions,
@@ -49,6 +49,8 @@ export function subscriptionGroup(
       codec,
       maxAgeMs,
       onMessage: (message) => isFirst(message) && deliver(current.options, message),
+      on: { gap: (gap) => gapListenerIn(current.options.on)?.(gap) },
+      overlooksGaps: () => overlooksGaps(current.options),
       hasLoad: (load) => current.options[load] !== undefined,
       onStale: () => current.options.onStale?.(name),
       onChange: () => current.options.onChange?.(name),

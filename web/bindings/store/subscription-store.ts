@@ -2,7 +2,11 @@ import type { RespcastClient } from '../../client/client.ts'
 import type { CodecName } from '../../client/codec.ts'
 import type { BindingOptions } from '../../client/registry/handle.ts'
 import { dispatch, type EventHandlers } from '../../client/subscription/named.ts'
-import type { SubscribeOptions, Subscriber } from '../../client/subscription/subscriber.ts'
+import type {
+  SubscribeOptions,
+  Subscriber,
+  SubscriptionListeners,
+} from '../../client/subscription/subscriber.ts'
 import type { Bytes, Message } from '../../client/types.ts'
 import type { AnyClient } from './channel-store.ts'
 import { LingeringStore, retryWhenAllowed, type DenialState } from './lingering-store.ts'
@@ -24,10 +28,12 @@ export interface SubscriptionOptions<Data = unknown> {
   readonly enabled?: boolean
 }
 
+type GapListener = Pick<SubscriptionListeners, 'gap'>
+
 /** {@link SubscriptionOptions} with named events. It is a type of its own, because `on` does not convert between types of data. */
 export interface EventSubscriptionOptions<Data = unknown> extends SubscriptionOptions<Data> {
-  /** A handler for each named event. Others are ignored. */
-  readonly on?: EventHandlers<Data> | undefined
+  /** A handler for each named event; others are ignored. `gap` runs when messages may have been lost. */
+  readonly on?: GapListener | (GapListener & EventHandlers<Data>) | undefined
   /** Instead of the client's codec. It is read when a channel is subscribed. */
   readonly codec?: CodecName | undefined
 }
@@ -45,14 +51,31 @@ export function deliver<Data>(
   options: Pick<EventSubscriptionOptions<Data>, 'on' | 'onMessage'>,
   message: Message<Data>,
 ): void {
-  if (options.on) dispatch(options.on, message)
+  if (options.on) dispatch(options.on, message, ['gap'])
   options.onMessage?.(message)
 }
 
+/** See {@link BindingOptions.overlooksGaps}. */
+export function overlooksGaps({
+  on,
+  onMessage,
+}: {
+  on?: object | undefined
+  onMessage?: unknown
+}): boolean {
+  return (on ?? onMessage) !== undefined && !gapListenerIn(on)
+}
+
+export function gapListenerIn(on: object | undefined): GapListener['gap'] {
+  return (on as GapListener | undefined)?.gap
+}
+
 /** Passes the messages of one channel to callbacks, while it has listeners. */
-export class SubscriptionStore<Data = unknown> extends LingeringStore<SubscriptionSnapshot> {
+export class SubscriptionStore<Data = unknown, More = unknown> extends LingeringStore<
+  SubscriptionSnapshot & More
+> {
   options: Omit<EventSubscriptionOptions<Data>, 'enabled'> &
-    Pick<BindingOptions, 'hasLoad' | 'staleAgeMs'>
+    Pick<BindingOptions, 'hasLoad' | 'overlooksGaps' | 'staleAgeMs'>
   readonly #client: AnyClient
   readonly #name: Bytes | null | undefined
   #subscription: Subscriber | undefined
@@ -60,11 +83,12 @@ export class SubscriptionStore<Data = unknown> extends LingeringStore<Subscripti
   /** A callback was skipped while the store lingered. */
   #hasSkipped = false
 
-  /** @param name Undefined or null: not known yet. */
+  /** @param name Undefined or null: not known yet. @param more The first state of a subclass. */
   constructor(
     client: AnyClient,
     name: Bytes | null | undefined,
     options: SubscriptionStore<Data>['options'],
+    more = {} as More,
   ) {
     super(client, name, {
       status: 'pending',
@@ -73,6 +97,7 @@ export class SubscriptionStore<Data = unknown> extends LingeringStore<Subscripti
       paused: undefined,
       retry: () => this.retry(this.#subscription),
       reload: () => this.#subscription?.reload(),
+      ...more,
     })
     this.#client = client
     this.#name = name
@@ -93,6 +118,8 @@ export class SubscriptionStore<Data = unknown> extends LingeringStore<Subscripti
       ...this.binding,
       ...(this.options.codec && { codec: this.options.codec }),
       maxAgeMs: this.options.maxAgeMs,
+      overlooksGaps: () =>
+        this.hasListeners && (this.options.overlooksGaps?.() ?? overlooksGaps(this.options)),
       staleAgeMs: this.options.staleAgeMs,
       hasLoad: (name) => this.options[name] !== undefined && this.options.hasLoad?.(name) !== false,
       onStale: () => {
@@ -107,6 +134,7 @@ export class SubscriptionStore<Data = unknown> extends LingeringStore<Subscripti
           if (status === 'live') this.change({ loading: false })
         },
         caughtUp: () => this.#subscription?.isConfirmed && this.confirmed(),
+        gap: (gap) => this.#call(() => gapListenerIn(this.options.on)?.(gap)),
         denied: (denial) => this.denied(denial),
         paused: (paused) => this.change({ paused }),
       },

@@ -19,6 +19,8 @@ export interface BindingOptions {
   readonly onOutage?: (span: Gap) => void
   /** Reports whether the application has this callback. A binding always passes its own. */
   readonly hasLoad?: (name: 'onStale' | 'onChange') => boolean
+  /** Reports whether the application reads the messages, and has no listener for gaps. A binding always passes both. */
+  readonly overlooksGaps?: () => boolean
   /** As `maxAgeMs`, but for `onStale`, which is the element's reload. */
   readonly staleAgeMs?: number | undefined
   /** See `Subscriber.loadedMs`. Given by a binding that continues an earlier subscription. */

@@ -83,8 +83,12 @@ export class Loads {
 
   /** The application's data may be out of date. */
   get isBehind(): boolean {
-    const isUncovered = this.#coverage.isBehind(this.#nowMs, this.#isHidden) && this.#isUsed
+    const isUncovered = this.#coverage.isBehind(this.#nowMs, this.#isHidden) && this.isUsed
     return isUncovered || this.hasFailed || this.#loader.isIncomplete?.() === true
+  }
+
+  get isUsed(): boolean {
+    return this.#loader.isUsed?.() !== false
   }
 
   /** A load is still to start. */
@@ -102,7 +106,7 @@ export class Loads {
 
   /** Counts as behind until a load has succeeded that begins later. The caller sees to it that one runs. */
   fallBehind(): void {
-    if (this.#isUsed) this.#coverage.lose()
+    if (this.isUsed) this.#coverage.lose()
     this.#host.changed()
   }
 
@@ -170,10 +174,6 @@ export class Loads {
     return this.#host.environment.isHidden?.() === true
   }
 
-  get #isUsed(): boolean {
-    return this.#loader.isUsed?.() !== false
-  }
-
   /** When the next load starts, unless an event comes first. */
   #startMs(nowMs: number): number {
     if (this.#running) return Infinity
@@ -181,7 +181,7 @@ export class Loads {
     if (this.#phase === 'backoff' || !this.#host.isConfirmed()) return Infinity
     const isHidden = this.#isHidden
     if (this.#phase === 'due') return this.#loader.isPaced ? this.#pace.startMs(nowMs, isHidden) : 0
-    if (isHidden || this.hasFailed || !this.#isUsed) return Infinity
+    if (isHidden || this.hasFailed || !this.isUsed) return Infinity
     return Math.max(this.#coverage.expiresMs, this.#pace.startMs(nowMs, false))
   }
 

@@ -219,6 +219,16 @@ export class Subscriber extends Handle implements Untyped {
     return this.#loads.length > 0
   }
 
+  /** The application reads every message, and would not learn from this subscription that some are missing. */
+  get overlooksGaps(): boolean {
+    const { cursor, handler, options } = this.#parts
+    const isRead = handler !== undefined || this.listened.has('message') || this.#backlog.isIterated
+    const overlooks =
+      options.overlooksGaps?.() ?? (isRead && !options.on?.gap && !this.listened.has('gap'))
+    const isRepaired = cursor.isLatest || this.#loads.some(({ isUsed }) => isUsed)
+    return overlooks && !isRepaired && !this.error
+  }
+
   /** A call of `onStale` is still to start. */
   get isReloadDue(): boolean {
     return this.#onStale?.isWaiting === true

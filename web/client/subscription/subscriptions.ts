@@ -12,6 +12,7 @@ import { cursorOf, optionsOf } from './cursor.ts'
 import type { Cursor } from './cursor.ts'
 import { Feed } from './feed.ts'
 import { follow } from './follow.ts'
+import { GapReports } from './gap-reports.ts'
 import { Subscriber } from './subscriber.ts'
 import type { SubscribeOptions, SubscriberParts } from './subscriber.ts'
 import { COMMANDS, FOLLOW, KINDS, MAX_BATCH_NAMES, messageOf } from './pushes.ts'
@@ -39,13 +40,13 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
   readonly #subscribed: (key: string) => void
   /** With `resume` all subscribers of a channel share an entry. Otherwise those that follow it have their own. */
   readonly #followKind: string
-  /** The longest gap that subscriptions were notified of since the last `gap` event, in milliseconds. */
-  #gapMs: number | undefined
+  readonly #gaps: GapReports
 
   /** @param subscribed Called when the server has confirmed a channel. */
   constructor(parts: RegistryParts, settings: Settings, subscribed: (key: string) => void) {
     super(parts)
     this.#subscribed = subscribed
+    this.#gaps = new GapReports(parts.events)
     this.#followKind = settings.resume ? 'channel' : 'follow'
   }
 
@@ -151,9 +152,7 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
     others?: Promise<void>[],
   ): Promise<void> {
     await super.askAll(entries, others)
-    const spanMs = this.#gapMs
-    this.#gapMs = undefined
-    if (spanMs !== undefined) this.parts.events.emit('gap', { spanMs })
+    this.#gaps.flush()
   }
 
   protected batchesOf(entries: readonly Subscribed[]): Subscribed[][] {
@@ -360,7 +359,7 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
   #missed(subscriber: Subscriber, exactMs: number, kept?: Position): void {
     const spanMs = Math.ceil(exactMs)
     // No reload can fill a hole among kept messages.
-    if (!kept) this.#gapMs = Math.max(this.#gapMs ?? 0, spanMs)
+    if (!kept) this.#gaps.add(subscriber, spanMs)
     subscriber.gap(spanMs, kept)
   }
 

@@ -18,6 +18,8 @@ export function usePointers(id: string) {
         // The socket tells a user's tabs apart. Only the user is verified.
         setPeers((all) => new Map(all).set(`${user} ${socket}`, peer))
       },
+      // A lost pointer is repeated within a second.
+      gap() {},
     },
   })
 

@@ -7,7 +7,8 @@ import { deleteMessage, readmitMember, removeMember } from './moderation.js'
 
 export function RefreshOn({ name }) {
   const router = useRouter()
-  useSubscription(name, { onMessage: () => router.refresh() })
+  const refresh = () => router.refresh()
+  useSubscription(name, { onMessage: refresh, on: { gap: refresh } })
   return null
 }
 

@@ -201,6 +201,7 @@ describe("a room's own state", () => {
   ])('whose restore gets %s causes %d errors', async (code, errorCount, later) => {
     const { server, client, reconnect, confirm } = await away()
     const errors = record(client, 'error')
+    record(client, 'gap')
     await reconnect()
     confirm()
     server.socket.receive(`${OK}-${code} no\r\n`)

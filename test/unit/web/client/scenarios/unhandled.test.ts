@@ -101,7 +101,7 @@ describe('a denial', () => {
   )
 
   test('after ready is printed once, and again only if the subscription was live in between', async () => {
-    const subscription = client.subscribe('news', ignore)
+    const subscription = client.subscribe('news', ignore, { on: { gap: ignore } })
     server.socket.confirm('subscribe', 'news')
     await subscription.ready
     for (let count = 0; count < 3; count++) {

@@ -198,7 +198,7 @@ test.each([
   async (document, count) => {
     vi.stubGlobal('document', document)
     onTestFinished(() => void vi.unstubAllGlobals())
-    const { client } = connected({ isHidden: environmentOf().isHidden })
+    const { client } = connected({ isHidden: Reflect.get(environmentOf(), 'isHidden') })
     const onChange = vi.fn<() => void>()
     client.subscribe('a', { onChange })
     await pass(120_000)
