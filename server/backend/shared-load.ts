@@ -1,9 +1,8 @@
 // After a message, every page asks for the same list. A cache would give some of them rows from before the change, and no later message
 // would correct that. So a call shares only a query that starts after the call was made.
 
-import type { AsyncLocalStorage } from 'node:async_hooks'
 import { argumentKey } from '../../shared/base/argument-key.ts'
-import { sleep } from '../../shared/base/clock.ts'
+import { monotonicMs, sleep } from '../../shared/base/clock.ts'
 import { isRequestScoped } from './requests/runtime.ts'
 
 /** While calls crowd, queries of one key start this far apart, however quick they are. */
@@ -31,7 +30,11 @@ interface Batch<Result> {
 export function sharedLoad<Args extends readonly unknown[], Result>(
   load: (...args: Args) => Result | PromiseLike<Result>,
 ): (...args: Args) => Promise<Result> {
-  const inOwnContext = isRequestScoped() ? undefined : contextSnapshot()
+  // The bundlers of edge runtimes reject an import of it, and a bare `process`.
+  const hooks = isRequestScoped()
+    ? undefined
+    : globalThis.process.getBuiltinModule('node:async_hooks')
+  const inOwnContext = hooks?.AsyncLocalStorage.snapshot()
   /** For each key with a query in flight, the calls that have come since it began. */
   const waiting = new Map<string, Batch<Result>>()
   const newBatch = (): Batch<Result> => ({ result: Promise.withResolvers(), callers: 0 })
@@ -43,11 +46,13 @@ export function sharedLoad<Args extends readonly unknown[], Result>(
     for (let batch = first; batch.callers > 0;) {
       const next = newBatch()
       waiting.set(key, next)
-      const startMs = performance.now()
+      const startMs = monotonicMs()
       const result = query(args)
       batch.result.resolve(result)
-      await settledWithin(result, MAX_WAIT_MS)
-      const restMs = startMs + INTERVAL_MS - performance.now()
+      const settled = new AbortController()
+      void Promise.allSettled([result]).then(() => settled.abort())
+      await sleep(MAX_WAIT_MS, settled.signal)
+      const restMs = startMs + INTERVAL_MS - monotonicMs()
       if (batch.callers + next.callers > 1 && restMs > 0) await sleep(restMs)
       batch = next
     }
@@ -62,19 +67,6 @@ export function sharedLoad<Args extends readonly unknown[], Result>(
     if (!waiting.has(key)) void inOwnContext(serve, key, structuredClone(args), batch)
     return structuredClone(await batch.result.promise)
   }
-}
-
-function contextSnapshot(): ReturnType<typeof AsyncLocalStorage.snapshot> {
-  // The bundlers of edge runtimes reject a bare `process`.
-  return globalThis.process.getBuiltinModule('node:async_hooks').AsyncLocalStorage.snapshot()
-}
-
-function settledWithin(work: Promise<unknown>, limitMs: number): Promise<void> {
-  return new Promise((resolve) => {
-    const timer = setTimeout(resolve, limitMs)
-    const end = (): void => resolve(clearTimeout(timer))
-    work.then(end, end)
-  })
 }
 
 function rejectArgument(value: WeakKey, path: string): never {

@@ -146,13 +146,11 @@ test("a page's message is rejected if its schema returns a Set", async () => {
   await expect(all.page.publish('transformed', ['a'])).rejects.toThrow('Set at tags')
 })
 
-test('publish runs the getter of a lazy relation once', async () => {
+test('publish rejects a lazy relation, and runs its getter once', async () => {
   const { all } = await start()
   const load = vi.fn<() => Promise<never[]>>(async () => [])
-  await all.embedded.publish(
-    'free',
-    Object.defineProperty({}, 'posts', { get: load, enumerable: true }),
-  )
+  const entity = Object.defineProperty({}, 'posts', { get: load, enumerable: true })
+  await expect(all.embedded.publish('free', entity)).rejects.toThrow('not awaited at posts')
   expect(load).toHaveBeenCalledOnce()
 })
 

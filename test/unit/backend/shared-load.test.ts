@@ -41,7 +41,7 @@ test("the function never runs in a caller's context, and each caller keeps its o
   const user = new AsyncLocalStorage()
   const load = user.run('startup', () => sharedLoad(() => sleep(10).then(() => user.getStore())))
   const calls = ['admin', 'guest', 'ann'].map((name) =>
-    user.run(name, async () => `${await load()} ${user.getStore()}`),
+    user.run(name, async () => [await load(), user.getStore()].join(' ')),
   )
   await pass(1000)
   expect(await Promise.all(calls)).toEqual(['startup admin', 'startup guest', 'startup ann'])
@@ -79,7 +79,7 @@ test('neither a caller nor the function can change the arguments or the result o
   })
   filter.org = 'b'
   await pass(1000)
-  expect(await Promise.all(calls)).toEqual(Array(3).fill([{ org: 'a', at: new Date(0) }]))
+  expect(await Promise.all(calls)).toEqual(calls.map(() => [{ org: 'a', at: new Date(0) }]))
 })
 
 const cycle = {}
