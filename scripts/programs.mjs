@@ -109,6 +109,12 @@ export const PROGRAMS = {
       file: 'bench/reloads.ts',
       steps: ['server', 'client'],
     },
+    {
+      name: 'live-lists',
+      summary: 'the queries of live lists, with and without sharedLoad',
+      file: 'bench/live-lists.ts',
+      steps: ['server', 'client'],
+    },
   ],
   measure: [
     {

@@ -46,6 +46,7 @@ const SURROUNDINGS = `
       position(): Promise<string | undefined>
       save(payload: string, position: string): Promise<void>
     }
+    function loadPosts(room: string, page: number, signal: AbortSignal): ReturnType<typeof db.postsOf>
     const roomsOf: typeof db.roomsOf
     const savedPosition: typeof db.position
     const store: typeof db.save

@@ -259,8 +259,6 @@ const SURROUNDINGS = {
   'docs/start/node.md': {
     'db.ts': `export declare const db: Record<'isMember' | 'mayRead' | 'ownsJob' | 'setMember', (...args: unknown[]) => Promise<boolean>>`,
     'session.ts': `export declare function userIdOf(request: import('express').Request): string | undefined`,
-    'orders.tsx': `export declare function loadOrders(org: string, filter: string, page: number): Promise<number[]>
-      export declare function Table(props: { rows?: number[] }): null`,
     'globals.ts': `declare global {
       const org: string, id: string, userId: string, order: { id: number }, db: typeof import('./db.ts').db
       const toast: (text: string) => void

@@ -15,7 +15,7 @@ import { TSC } from '../../support/programs/tsc.ts'
 import { installPacked } from './install-packed.ts'
 
 const PACKAGES = [
-  ...['react', 'react-dom', 'valibot', 'vite', 'express', 'zod', '@tanstack/react-query'],
+  ...['react', 'react-dom', 'valibot', 'vite', 'express', 'zod'],
   ...['@types/express', '@types/node', '@types/react', '@types/react-dom'],
 ]
 

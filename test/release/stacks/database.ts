@@ -16,6 +16,10 @@ export function databaseIn(folder: string) {
 
   return {
     add,
+    rename(id, title) {
+      const orders = read().map((order) => (order.id === id ? { ...order, title } : order))
+      writeFileSync(path('orders'), JSON.stringify(orders))
+    },
     /** Adds orders up to the id 60. Those with an even id are paid. */
     fill() {
       for (let id = 2; id <= 60; id++) add(`order ${id}`, id % 2 ? 'open' : 'paid')

@@ -68,6 +68,23 @@ export function describePaging({ stack, deploy, open }: ReturnType<typeof useApp
     expect(tab.complaints).toEqual([])
   })
 
+  test('a row that is stored without a publish appears, while the page stays live', async ({
+    annotate,
+  }) => {
+    const { database, tab, expectPage } = await openList()
+    const name = stack.name.replace(' ', '-')
+    await screenshot(tab.page, `unpublished-before-${name}`)
+    const statuses = new Set()
+    const startMs = Date.now()
+    database.rename(3, 'changed without a publish')
+    const rows = async () => (statuses.add(await tab.status()), tab.rows())
+    await expect.poll(rows, PATIENCE).toContain('changed without a publish')
+    await annotate(`${stack.name} shows an unpublished change after ${Date.now() - startMs} ms`)
+    await expectPage('all', 1)
+    await screenshot(tab.page, `unpublished-after-${name}`)
+    expect([[...statuses], tab.complaints]).toEqual([['live'], []])
+  })
+
   test("a change that overtakes a navigation's load appears", async () => {
     const { server, tab, expectPage, holdQuery } = await openList()
     const release = await holdQuery('all-2', () => tab.click('Next'))
@@ -83,13 +100,19 @@ export function describePaging({ stack, deploy, open }: ReturnType<typeof useApp
     const { server, database, tab, expectPage, rename, holdQuery, frames } = await openList()
     const release = await holdQuery('all-1', () => server.control('update=2&title=late'))
     await tab.page.evaluate(RECORD_FRAMES)
+    const answered = new Promise((resolve) => {
+      for (const end of ['requestfinished', 'requestfailed'])
+        tab.page.on(
+          end,
+          (each) => /api\/orders.*page=1|api\/orders\/acme$/.test(each.url()) && resolve(end),
+        )
+    })
     await tab.click('Next')
     await tab.page.waitForURL(/page=2/)
     const second = database.titles('all', 2)
     // The next load waits, so that wrong rows would stay for long enough to be painted.
     await expect.poll(tab.rows, PATIENCE).not.toContain('order 1')
     const releaseNext = database.hold('all-2')
-    const answered = tab.page.waitForEvent('requestfinished', (each) => !/page=2/.test(each.url()))
     release()
     await answered
     await sleep(200)

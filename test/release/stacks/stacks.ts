@@ -235,12 +235,12 @@ export const NEST: Stack = {
 const ofNodeGuide = (file: string) => namedBlock('docs/start/node.md', file)
 
 /** The guide for a server of your own. Its surroundings have the endpoint and links of the other recipes. */
-export const REACT: Stack = {
-  name: 'React',
+const react = (name: string, list: string): Stack => ({
+  name,
   packages: ['express', 'zod', 'react', 'react-dom', '@tanstack/react-query', 'vite', 'tsx'],
   files: {
     ...Object.fromEntries(
-      ['channels.ts', 'live.tsx', 'table.tsx'].map((file) => [file, ofNodeGuide(file)]),
+      ['channels.ts', 'live.tsx', 'list.tsx', 'table.tsx'].map((file) => [file, ofNodeGuide(file)]),
     ),
     'server.ts': `${ofNodeGuide('server.ts')}export { app, respcast }`,
     'respcast.ts': `export { respcast } from './server.ts'`,
@@ -258,19 +258,12 @@ export const REACT: Stack = {
       app.get('/orders/:org', (_request, response) => response.sendFile('index.html', { root: 'dist' }))
       app.use(express.static('dist'))`,
     'index.html': `<!doctype html>${ICON}<div id="root"></div><script type="module" src="/main.tsx"></script>`,
-    'orders.tsx': `
-      export async function loadOrders(org, status, page) {
-        const response = await fetch('/api/orders/' + org + '?' + new URLSearchParams({ status, page }))
-        if (!response.ok) throw new Error('Cannot load the orders: ' + response.status)
-        return (await response.json()).orders
-      }
-      export const Table = ({ rows = [] }) => <ul>{rows.map(({ id, title }) => <li key={id}>{title}</li>)}</ul>`,
     'main.tsx': `
       import { QueryClient, QueryClientProvider } from '@tanstack/react-query'
       import { useEffect, useState } from 'react'
       import { createRoot } from 'react-dom/client'
       import { Live } from './live.tsx'
-      import { Orders } from './table.tsx'
+      import ${list}
       function App() {
         const [search, setSearch] = useState(location.search)
         useEffect(() => addEventListener('popstate', () => setSearch(location.search)), [])
@@ -298,4 +291,9 @@ export const REACT: Stack = {
   start: 'node --import tsx main.ts',
   check: [],
   isSinglePage: true,
-}
+})
+
+export const REACT = react('React', "{ OrderList as Orders } from './list.tsx'")
+
+// TanStack Query retries a failed request three times.
+export const TANSTACK = { ...react('TanStack Query', "{ Orders } from './table.tsx'"), attempts: 4 }

@@ -42,18 +42,19 @@ export async function startDesk(onEnd, { history = true, directives = {} } = {})
     return {
       port,
       store: (text) => (child.send(['store', text]), once(child, 'message')),
+      queries: async () => (child.send(['queries']), (await once(child, 'message'))[0][0]),
       crash: (change) => (child.send(['crash', change]), ended),
       stop: (signal) => (serving.delete(port), child.kill(signal), ended),
     }
   }
 
   /** A page with a live list. The load balancer sends it to its `home` port while that serves. */
-  function open(user, home) {
+  function open(user, home, { path = '/tickets', maxAgeMs = Infinity } = {}) {
     const host = () => `127.0.0.1:${serving.has(home) ? home : [...serving][0]}`
     const page = { shown: undefined, loadsMs: [], tokensMs: [] }
-    async function request(path, init) {
-      const response = await fetch(`http://${host()}${path}`, init)
-      if (!response.ok) throw new Error(`${path} answered ${response.status}`)
+    async function request(url, init) {
+      const response = await fetch(`http://${host()}${url}`, init)
+      if (!response.ok) throw new Error(`${url} answered ${response.status}`)
       return response.text()
     }
     const client = connect('ws://desk/respcast/ws', {
@@ -76,12 +77,13 @@ export async function startDesk(onEnd, { history = true, directives = {} } = {})
     onEnd(() => client.close())
     for (const event of ['error', 'denied']) client.on(event, () => undefined)
     const list = client.subscribe('tickets', {
+      maxAgeMs,
       async onChange() {
         page.loadsMs.push(performance.now())
-        page.shown = await request('/tickets')
+        page.shown = await request(path)
       },
     })
-    return Object.assign(page, { list })
+    return Object.assign(page, { list, close: client.close })
   }
 
   const instances = [await start(await freePort()), await start(await freePort())]

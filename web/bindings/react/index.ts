@@ -38,6 +38,9 @@ export {
   useRespcast,
   useSubscription,
 } from './hooks.ts'
+export { useLive } from './use-live.ts'
+export { reloadQueries } from '../store/index.ts'
+export type { LiveLoad, LiveOptions, LiveSnapshot } from '../store/live-store.ts'
 export type { Register, SentData } from '../store/register.ts'
 export type {
   EventSubscriptionOptions,

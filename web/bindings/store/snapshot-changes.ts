@@ -27,7 +27,8 @@ export class SnapshotChanges {
   }
 }
 
-function textOf(value: unknown): string {
+/** A text by which rows are compared. */
+export function textOf(value: unknown): string {
   try {
     return JSON.stringify([value], (_key, each: unknown) => {
       if (each instanceof Map || each instanceof Set) return [...each] as unknown[]

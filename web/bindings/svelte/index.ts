@@ -4,6 +4,8 @@ import {
   channelStore,
   keyOf,
   LINGER_MS,
+  liveKey,
+  LiveStore,
   PresenceStore,
   publishStore,
   subscriptionGroup,
@@ -15,6 +17,7 @@ import type {
   FollowOptions,
   ItemOf,
 } from '../store/channel-store.ts'
+import type { LiveLoad, LiveOptions, LiveSnapshot } from '../store/live-store.ts'
 import type { PresenceResult, PresenceStoreOptions } from '../store/presence-store.ts'
 import type { EventSender, PublishSnapshot } from '../store/publish-store.ts'
 import type {
@@ -161,6 +164,48 @@ export function subscription(
   }
 }
 
+/** The options of `useLive`. `initial` may be a store, as in `toStore(() => data.orders)`. */
+export interface SvelteLiveOptions<Data> extends Omit<LiveOptions<Data>, 'initial'> {
+  readonly initial?: MaybeStore<Data | undefined>
+}
+
+/**
+ * Keeps the result of a query current while the store has subscribers: it loads at first, after the channel's messages, and once a minute.
+ *
+ * @param args What the query depends on besides the name. A change drops `data`, and aborts the running load.
+ * @example
+ * const orders = useLive(client, name, (signal) => loadOrders(page, signal), toStore(() => [page]))
+ * // in the markup: {$orders.status} {$orders.data?.length}
+ */
+export function useLive<Data, Of extends ChannelName = ChannelName, Held extends ChannelName = Of>(
+  client: MaybeStore<AnyClient>,
+  name: NameArgument<Of> | Hint | ReadableStore<NameArgument<Held>>,
+  load: LiveLoad<Data>,
+  args: MaybeStore<readonly unknown[]> = [],
+  options: MaybeStore<SvelteLiveOptions<NoInfer<Data>>> = {},
+): ReadableStore<LiveSnapshot<Data>> {
+  const query = (): LiveStore<Data>['query'] & { readonly key: string } => {
+    const given = valueOf(options)
+    const key = liveKey(valueOf(args).map((each) => valueOf(each)))
+    return { ...given, load, initial: valueOf(given.initial), key }
+  }
+  const queries: ReadableStore<ReturnType<typeof query>> = {
+    subscribe: (run) => {
+      const inputs = [args, ...valueOf(args), options, valueOf(options).initial]
+      const ends = inputs.map((input) => watch(input, () => run(query())))
+      return () => ends.forEach((end) => end())
+    },
+  }
+  let current: LiveStore<Data> | undefined
+  return readable(
+    client,
+    name as Name,
+    queries,
+    (owner, of, given) => (current = new LiveStore(owner, of, given, current)),
+    (store, given) => (store.query = given),
+  )
+}
+
 /**
  * The members of a channel as a store: watched while the store has subscribers, and a second longer. To be a member, set `join`.
  *
@@ -200,8 +245,13 @@ export function publisher<Data>(
   return readable(client, name, {}, publishStore<Data>)
 }
 
-/** The state of the store for the current client and name. @param update Takes options that have changed. */
-function readable<State, Options extends { readonly enabled?: boolean }, Source, Of extends Names>(
+/** The state of the store for the current client, name and `key` of the options. @param update Takes options that have changed. */
+function readable<
+  State,
+  Options extends { readonly enabled?: boolean; readonly key?: string },
+  Source,
+  Of extends Names,
+>(
   client: MaybeStore<AnyClient>,
   name: MaybeStore<Of | undefined>,
   options: MaybeStore<Options>,
@@ -215,7 +265,7 @@ function readable<State, Options extends { readonly enabled?: boolean }, Source,
     const given = valueOf(options)
     const wanted = given.enabled === false ? undefined : valueOf(name)
     // A list may be changed in place.
-    const key = keyOf(wanted)
+    const key = JSON.stringify([keyOf(wanted), given.key])
     if (current?.client === of && current.name === key) update?.(current.store, given)
     else current = { client: of, name: key, store: storeOf(of, wanted, given) }
     return current.store
@@ -283,6 +333,8 @@ export function connection(client: MaybeStore<AnyClient>): ReadableStore<Connect
 }
 
 export { respcast, type ClientStore } from './provider.ts'
+export { reloadQueries } from '../store/index.ts'
+export type { LiveLoad, LiveOptions, LiveSnapshot } from '../store/live-store.ts'
 export type { AsJson } from '../../../shared/base/json.ts'
 export type { SubscriptionListOptions } from '../store/subscription-group.ts'
 export type { Snapshot } from '../../../shared/protocol/snapshot.ts'

@@ -12,13 +12,22 @@ import type { MaybeRefOrGetter, Plugin, Ref, ShallowRef } from 'vue'
 import type { RespcastClient } from '../../client/client.ts'
 import type { From } from '../../client/subscription/cursor.ts'
 import type { Bytes, ConnectionState, Message, RecordedMessage } from '../../client/types.ts'
-import { channelStore, PresenceStore, publishStore, subscriptionGroup } from '../store/index.ts'
+import {
+  channelStore,
+  keyOf,
+  liveKey,
+  LiveStore,
+  PresenceStore,
+  publishStore,
+  subscriptionGroup,
+} from '../store/index.ts'
 import type {
   AnyClient,
   ChannelOptions,
   ChannelSnapshot,
   ChannelStore,
 } from '../store/channel-store.ts'
+import type { LiveLoad } from '../store/live-store.ts'
 import type { PresenceResult, PresenceStoreOptions } from '../store/presence-store.ts'
 import type { EventSender, PublishSnapshot } from '../store/publish-store.ts'
 import type {
@@ -211,6 +220,10 @@ export function useSubscription(
   const state = useStore(names, options.enabled ?? true, (of) =>
     storeOf(of, options as GroupOptions),
   )
+  return refsOf(state)
+}
+
+function refsOf(state: Readonly<Ref<SubscriptionSnapshot>>): VueSubscription {
   return {
     status: computed(() => state.value.status),
     loading: computed(() => state.value.loading),
@@ -220,6 +233,59 @@ export function useSubscription(
     retry: () => state.value.retry(),
     reload: () => state.value.reload(),
   }
+}
+
+/** The options of `useLive`, with refs and getters. */
+export interface VueLiveOptions<Data> {
+  /** Data that a server has rendered for the first arguments. For later ones, it counts only if it changes together with them. */
+  readonly initial?: MaybeRefOrGetter<Data | undefined>
+  readonly maxAgeMs?: number | undefined
+  readonly enabled?: MaybeRefOrGetter<boolean>
+}
+
+/** The result of `useLive`, with a ref for each value, so that it can be destructured. */
+export type VueLive<Data> = VueSubscription & { readonly data: Readonly<Ref<Data | undefined>> }
+
+/**
+ * Keeps the result of a query current: it loads at first, after the channel's messages, and once a minute.
+ *
+ * @param name May be a ref or a getter. Undefined or null: not known yet.
+ * @param args What the query depends on besides the name: refs and getters, or a getter of an array. A change drops `data`, and aborts the
+ *   running load.
+ * @example
+ * const { data, status, error } = useLive(name, (signal) => loadOrders(page.value, signal), [page])
+ */
+export function useLive<
+  Data,
+  Name extends ChannelName = ChannelName,
+  Held extends ChannelName = Name,
+>(
+  name: NameArgument<Name> | Hint | RefOrGetter<NameArgument<Held>>,
+  load: LiveLoad<Data>,
+  args: MaybeRefOrGetter<readonly unknown[]> = [],
+  options: VueLiveOptions<NoInfer<Data>> = {},
+): VueLive<Data> {
+  const client = anyClient()
+  const wanted = (): Bytes | null | undefined =>
+    toValue(options.enabled ?? true)
+      ? toValue(name as MaybeRefOrGetter<Bytes | null | undefined>)
+      : undefined
+  const query = (): LiveStore<Data>['query'] => ({
+    load,
+    initial: toValue(options.initial),
+    maxAgeMs: options.maxAgeMs,
+  })
+  const key = (): string => liveKey([keyOf(wanted()), toValue(args).map((each) => toValue(each))])
+  let current: LiveStore<Data> | undefined
+  const state = useStore(key, true, (of) =>
+    // Without a key, it only gives the first state.
+    of
+      ? (current = new LiveStore(client, wanted(), query(), current))
+      : new LiveStore(client, undefined, query()),
+  )
+  // After a change of the arguments has replaced the store.
+  watch(query, (next) => current && (current.query = next), { flush: 'post' })
+  return { ...refsOf(state), data: computed(() => state.value.data) }
 }
 
 /** {@link PresenceStoreOptions} whose `enabled` may be a ref or a getter. */
@@ -315,6 +381,8 @@ export function useConnection(): Readonly<ShallowRef<ConnectionState>> {
 }
 
 export { RespcastProvider } from './provider.ts'
+export { reloadQueries } from '../store/index.ts'
+export type { LiveLoad, LiveSnapshot } from '../store/live-store.ts'
 export type { AsJson } from '../../../shared/base/json.ts'
 export type { SubscriptionListOptions } from '../store/subscription-group.ts'
 export type { Snapshot } from '../../../shared/protocol/snapshot.ts'

@@ -1,5 +1,5 @@
 import { useState } from 'react'
-import { useConnection, useSubscription } from 'respcast/react'
+import { useConnection, useLive } from 'respcast/react'
 import { useUnsent } from '../../common/page/use-unsent.ts'
 import { api } from './api.js'
 import { Avatar } from './avatar.jsx'
@@ -47,13 +47,7 @@ export function Chat({ me, people }) {
 
 /** Keeps the rooms equal to the database. A message in the inbox says that they have changed. */
 function useRooms(me) {
-  const [rooms, setRooms] = useState()
-  const { paused, reload } = useSubscription(`inbox:${me.id}`, {
-    // `api` throws if the request fails, and the client then repeats it.
-    async onChange() {
-      setRooms(await api('GET', '/rooms'))
-    },
-  })
-
-  return { rooms, hasFailed: paused?.code === 'LOADFAILED', reload }
+  // `api` throws if the request fails, and the client then repeats it.
+  const { data, paused, reload } = useLive(`inbox:${me.id}`, () => api('GET', '/rooms'))
+  return { rooms: data, hasFailed: paused?.code === 'LOADFAILED', reload }
 }

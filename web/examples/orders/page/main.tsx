@@ -1,4 +1,3 @@
-import { QueryClient, QueryClientProvider } from '@tanstack/react-query'
 import { StrictMode, useState } from 'react'
 import { createRoot } from 'react-dom/client'
 import { RespcastProvider, useSubscription } from 'respcast/react'
@@ -42,8 +41,10 @@ function App() {
 
 function Inbox() {
   const [notices, setNotices] = useState<string[]>([])
+  const add = (text: string) => setNotices((all) => [text, ...all].slice(0, 10))
   useSubscription(`inbox:${user}`, {
-    onMessage: ({ data }) => setNotices((all) => [data.text, ...all].slice(0, 10)),
+    onMessage: ({ data }) => add(data.text),
+    on: { gap: () => add('Some notifications may be missing.') },
   })
   return (
     <aside>
@@ -59,15 +60,12 @@ function Inbox() {
 
 ignoreDoubleClicks()
 
-const queries = new QueryClient()
 const url = import.meta.env.VITE_RESPCAST_URL ?? '/respcast'
 
 createRoot(document.getElementById('root')!).render(
   <StrictMode>
-    <QueryClientProvider client={queries}>
-      <RespcastProvider url={url} authorize="/api/token" user={user}>
-        <App />
-      </RespcastProvider>
-    </QueryClientProvider>
+    <RespcastProvider url={url} authorize="/api/token" user={user}>
+      <App />
+    </RespcastProvider>
   </StrictMode>,
 )
