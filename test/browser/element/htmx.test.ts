@@ -54,6 +54,21 @@ describeInChromium('<respcast-channel> with htmx', (browser) => {
     },
   )
 
+  test('with htmx-2, a replacement gets a message that comes before htmx has settled it', async () => {
+    const element =
+      () => `<respcast-channel name="team:7" hx-get="/rows" hx-swap="outerHTML settle:1s"
+      hx-trigger="respcast:stale, respcast:message">${list(site.rows)}</respcast-channel>`
+    const site = await startSite(browser(), {
+      '/': () => pageWith(element(), { libraries: ['htmx-2'] }),
+      '/rows': element,
+    })
+    await site.open()
+    await site.page.waitForSelector('.htmx-added', { state: 'attached' })
+    site.rows.push('during the settling')
+    await site.publish('')
+    await site.assertRows()
+  })
+
   describe.each(
     variants(
       [

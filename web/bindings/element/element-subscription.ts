@@ -102,8 +102,10 @@ export class ElementSubscription {
     const hasGap = this.#subscription.status !== 'live'
     if (!this.#isContinued) this.#changed(hasGap)
     this.#isContinued = false
-    if (freshness.reloadedAt !== undefined) return
+    const isCurrent = freshness.reloadedAt !== undefined
+    // Messages wait for this too. htmx would miss their events.
     await htmxSettled(element)
+    if (isCurrent) return
     if (hasGap) this.#reloads.gap()
     const { href } = location
     const url = element.getAttribute('turbo')
