@@ -123,7 +123,8 @@ export function watchHtmxReloads(parts: ReloadParts): HtmxReloads {
         for (const write of writes.keys()) writes.set(write, true)
         if (hasGap) loads.fallBehind()
         hasGap = false
-        loads.change()
+        loads.noteChange()
+        loads.request()
       } else if (isWrite) writes.set(id, reloads.size > 0)
     },
     signal,
@@ -176,7 +177,7 @@ export function watchHtmxReloads(parts: ReloadParts): HtmxReloads {
       // htmx queues the next reload behind the running one, which must not end the wait.
       if (reloads.size === 0) return
       loads.fallBehind()
-      loads.change()
+      loads.request()
     },
   }
 }

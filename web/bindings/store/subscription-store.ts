@@ -70,12 +70,14 @@ export function gapListenerIn(on: object | undefined): GapListener['gap'] {
   return (on as GapListener | undefined)?.gap
 }
 
+type StoreOptions<Data> = Omit<EventSubscriptionOptions<Data>, 'enabled'> &
+  Pick<BindingOptions, 'hasLoad' | 'overlooksGaps' | 'staleAgeMs'>
+
 /** Passes the messages of one channel to callbacks, while it has listeners. */
 export class SubscriptionStore<Data = unknown, More = unknown> extends LingeringStore<
   SubscriptionSnapshot & More
 > {
-  options: Omit<EventSubscriptionOptions<Data>, 'enabled'> &
-    Pick<BindingOptions, 'hasLoad' | 'overlooksGaps' | 'staleAgeMs'>
+  #options: StoreOptions<Data>
   readonly #client: AnyClient
   readonly #name: Bytes | null | undefined
   #subscription: Subscriber | undefined
@@ -87,7 +89,7 @@ export class SubscriptionStore<Data = unknown, More = unknown> extends Lingering
   constructor(
     client: AnyClient,
     name: Bytes | null | undefined,
-    options: SubscriptionStore<Data>['options'],
+    options: StoreOptions<Data>,
     more = {} as More,
   ) {
     super(client, name, {
@@ -101,7 +103,19 @@ export class SubscriptionStore<Data = unknown, More = unknown> extends Lingering
     })
     this.#client = client
     this.#name = name
-    this.options = options
+    this.#options = options
+  }
+
+  get options(): StoreOptions<Data> {
+    return this.#options
+  }
+
+  set options(options: StoreOptions<Data>) {
+    const gainsLoad = options.onChange !== undefined && this.#options.onChange === undefined
+    this.#options = options
+    if (!gainsLoad || !this.#subscription?.wasReady) return
+    this.#subscription.fallBehind()
+    this.#subscription.reload()
   }
 
   /** Set while the store is running. */

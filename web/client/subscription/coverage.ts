@@ -27,10 +27,13 @@ export class Coverage {
     this.#losses++
   }
 
-  change(nowMs: number): void {
+  /** @returns True if it is the only change that waits, and so sets the deadline. */
+  change(nowMs: number): boolean {
+    const isFirst = this.#oldestMs === Infinity
     this.#oldestMs = Math.min(this.#oldestMs, nowMs)
     this.#nextOldestMs = Math.min(this.#nextOldestMs, nowMs)
     this.#newestMs = nowMs
+    return isFirst
   }
 
   /** A load begins, and has the grace to succeed. @param coversLosses False if it may miss further changes unnoticed. */

@@ -124,14 +124,18 @@ export class Loads {
   }
 
   run(phase: 'due' | 'urgent' = 'due'): void {
-    if (phase === 'urgent') this.#coverage.change(this.#nowMs)
+    if (phase === 'urgent') this.noteChange()
     if (this.#phase !== 'urgent') this.#phase = phase
     this.advance()
   }
 
-  /** Takes a message. Those that arrive together share a load, and none shortens a backoff. */
-  change(): void {
-    this.#coverage.change(this.#nowMs)
+  /** A change has become known, and a load has 5 s to cover it. The caller sees to it that one runs. */
+  noteChange(): void {
+    if (this.#coverage.change(this.#nowMs)) queueMicrotask(this.advance)
+  }
+
+  /** Asks for a load after a message. Those that arrive together share one, and none shortens the backoff after a failure. */
+  request(): void {
     const isDue = this.#phase === 'due' || this.#phase === 'urgent'
     if (isDue || (this.hasFailed && !this.#running)) return
     this.#phase = 'due'

@@ -314,6 +314,7 @@ export class Subscriber extends Handle implements Untyped {
     const position = (this.#delivered = cursor.position)
     const isOwn = this.#parts.isOwn(raw)
     if (isOwn) this.#onStale?.outdate()
+    this.#onChange?.noteChange()
     this.#sequence.run(
       isOwn ? undefined : decode(raw),
       position && justBefore(position),
@@ -326,7 +327,7 @@ export class Subscriber extends Handle implements Untyped {
           if (this.#keeps && !this.error) this.#keep({ message, position })
         }
         // Also for a message that is skipped or invalid.
-        if (!this.error) this.#onChange?.change()
+        if (!this.error) this.#onChange?.request()
         this.#noteRoom()
       },
     )

@@ -1,4 +1,5 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { subscriptionGroup } from '../../../../../web/bindings/store/index.ts'
 import { environmentOf } from '../../../../../web/client/browser-environment.ts'
 import { connected, pass, WAYS } from '../../../../support/client/loads-bed.ts'
 import { seededRandom } from '../../../../support/model/random.ts'
@@ -147,6 +148,18 @@ describe.each(['client', 'binding'])('in a %s', (way) => {
     expect([page.status(), page.shown]).toEqual(['live', 1])
   })
 
+  test('the 5 s count from the arrival of a message that waits for onStale', async () => {
+    let staleMs = 0
+    const page = await start(way, {
+      onStale: () => new Promise((resolve) => setTimeout(resolve, staleMs)),
+    })
+    page.queryMs = staleMs = 4500
+    page.state().reload()
+    await pass(100)
+    await pass(page.change() && 5100)
+    expect([page.shown, page.status()]).toEqual([0, 'pending'])
+  })
+
   test('a response after the timeout is pending until it is replaced', async () => {
     const page = Object.assign(await start(way), { queryMs: 35_000 })
     page.change()
@@ -183,6 +196,28 @@ test.each(Object.keys(WAYS))('a %s without onChange has neither rule', async (wa
   page.show()
   await pass(200_000)
   expect([page.status(), page.statuses, onStale.mock.calls.length]).toEqual(['live', ['live'], 1])
+})
+
+test('a message has its 5 s although a load is due already', async () => {
+  const page = Object.assign(await start('client'), { isHidden: true })
+  await pass(page.change() && 10_000)
+  page.state().invalidate()
+  await pass(100)
+  await pass(page.change() && 5100)
+  expect([page.shown, page.status()]).toEqual([1, 'pending'])
+})
+
+test('an onChange that a later rendering passes runs at once, and once a minute', async () => {
+  const { client } = connected({ isHidden: () => false })
+  const store = subscriptionGroup(client)('a', {})
+  onTestFinished(store.subscribe(() => {}))
+  await pass(100_000)
+  const onChange = vi.fn<() => void>()
+  store.options = { onChange }
+  await pass(0)
+  expect(onChange).toHaveBeenCalledOnce()
+  await pass(60_100)
+  expect([onChange.mock.calls.length, store.snapshot().status]).toEqual([2, 'live'])
 })
 
 test.each([0, -1, NaN, '60'])('maxAgeMs rejects %o', (maxAgeMs) => {
