@@ -5,7 +5,7 @@ const MAX_DEPTH = 64
  * A text that is the same only for arguments with the same content. Unlike JSON, it tells `undefined` from `null` and `NaN`. The order of
  * properties counts, as it does in a query's `orderBy`.
  *
- * @param other Gives the text for anything but primitives, arrays and plain objects.
+ * @param other Gives the text for anything but primitives, arrays and plain objects, and for a symbol, also as a property's name.
  * @throws {TypeError} For a cycle.
  */
 export function argumentKey(
@@ -24,9 +24,13 @@ export function argumentKey(
       return other(value, path)
     if (depth > MAX_DEPTH)
       throw new TypeError('The arguments have a cycle, or are nested too deeply')
-    const entries = Object.entries(value).map(([name, each]) => {
-      const step = Array.isArray(value) ? `[${name}]` : `.${name}`
-      return `${JSON.stringify(name)}:${keyOf(each, path + step, depth + 1)}`
+    const names = Reflect.ownKeys({ ...value })
+    const entries = names.map((name) => {
+      const step = Array.isArray(value) ? `[${String(name)}]` : `.${String(name)}`
+      const keys = [name, Reflect.get(value, name)].map((each) =>
+        keyOf(each, path + step, depth + 1),
+      )
+      return keys.join(':')
     })
     return `${Array.isArray(value) ? value.length : ''}{${entries.join()}}`
   }

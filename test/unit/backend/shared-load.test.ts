@@ -91,6 +91,7 @@ test.each([
   [new Set('a'), 'Set'],
   [() => 1, 'Function'],
   [Symbol('a'), 'Symbol'],
+  [{ [Symbol.for('or')]: [{ owner: 'guest' }] }, 'Symbol at arguments[0].Symbol(or)'],
   [Object.create({ inherited: 1 }), 'at arguments[0]'],
   [cycle, 'cycle'],
 ])('rejects the argument %o', async (argument, cause) => {
