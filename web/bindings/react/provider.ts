@@ -54,7 +54,7 @@ export function RespcastProvider(props: ProviderProps | SessionProviderProps): R
 function SessionProvider({ children, ...options }: SessionProviderProps): ReactNode {
   const [{ session, key }, replace] = useState(() => ({ session: new Session(options), key: 0 }))
   // React discards this rendering before it reaches the children, so none sees the new user with the old client.
-  if (!session.fits(options)) replace({ session: new Session(options), key: key + 1 })
+  if (!session.fits(options)) replace({ session: new Session(options, session), key: key + 1 })
   return createElement(
     ClientContext.Provider,
     { value: session.client, key },

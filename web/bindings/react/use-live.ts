@@ -24,12 +24,12 @@ export function useLive<Data, Name extends ChannelName = ChannelName>(
 ): LiveSnapshot<Data> {
   const client = useRespcast()
   const wanted = options.enabled === false ? undefined : name
-  const query = { ...options, load }
+  const query = { ...options, load, key: liveKey(args) }
   const committed = useRef<LiveStore<Data>>(undefined)
   const store = useMemo(
     () => new LiveStore(client, wanted, query, committed.current),
     // Both count by their content.
-    [client, keyOf(wanted), liveKey(args)],
+    [client, keyOf(wanted), query.key],
   )
   useInsertionEffect(() => {
     committed.current = store

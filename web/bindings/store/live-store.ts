@@ -5,14 +5,19 @@ import { argumentKey } from '../../../shared/base/argument-key.ts'
 import { inTime } from '../../../shared/base/in-time.ts'
 import type { RespcastClient } from '../../client/client.ts'
 import type { ClientTimer } from '../../client/environment.ts'
+import type { Subscriber } from '../../client/subscription/subscriber.ts'
 import type { Bytes } from '../../client/types.ts'
 import type { AnyClient } from './channel-store.ts'
+import { LATER_USERS } from './later-users.ts'
 import type { DenialState } from './lingering-store.ts'
 import { textOf } from './snapshot-changes.ts'
 import { SubscriptionStore, type SubscriptionSnapshot } from './subscription-store.ts'
 
 /** A page without data waits this long for its subscription. It then loads without one, since the server may be out of reach. */
 const FIRST_LOAD_MS = 1000
+
+/** That wait doubles up to this, until there is data. */
+const LAST_LOAD_MS = 30_000
 
 /** Fetches the data, and throws if that fails. The signal aborts when the result is not needed anymore. */
 export type LiveLoad<Data> = (signal: AbortSignal) => Data | PromiseLike<Data>
@@ -39,8 +44,8 @@ export interface LiveSnapshot<Data> extends SubscriptionSnapshot, Loaded<Data> {
 
 /** Keeps the result of one query current, while it has listeners. */
 export class LiveStore<Data> extends SubscriptionStore<unknown, Loaded<Data>> {
-  /** The application's latest function and options. */
-  query: LiveOptions<Data> & { readonly load: LiveLoad<Data> }
+  /** The application's latest function and options, and the {@link liveKey} of its arguments. */
+  query: LiveOptions<Data> & { readonly load: LiveLoad<Data>; readonly key: string }
   /** Changed arguments abort the load at once. Their store has subscribed by then, so the server keeps the channel. */
   protected override readonly lingers = false
   readonly #client: RespcastClient
@@ -61,9 +66,9 @@ export class LiveStore<Data> extends SubscriptionStore<unknown, Loaded<Data>> {
   ) {
     const isOld =
       previous !== undefined &&
-      previous.#hasUsedInitial &&
+      (previous.#hasUsedInitial || previous.query.key !== query.key) &&
       textOf(previous.query.initial) === textOf(query.initial)
-    const data = isOld ? undefined : query.initial
+    const data = isOld || LATER_USERS.has(client) ? undefined : query.initial
     const options = { codec: 'bytes', maxAgeMs: query.maxAgeMs } as const
     super(client, name, options, { data, loading: data === undefined })
     this.options = { ...options, onChange: () => this.#load() }
@@ -79,11 +84,20 @@ export class LiveStore<Data> extends SubscriptionStore<unknown, Loaded<Data>> {
     if (!subscription || this.#endUserWatch) return
     this.#endUserWatch = this.#client.on('accepted', () => this.#checkUser())
     this.#checkUser()
+    this.#loadUnsubscribed(subscription, FIRST_LOAD_MS)
+  }
+
+  /** The subscription repeats a failed load only once it is confirmed. */
+  #loadUnsubscribed(subscription: Subscriber, waitMs: number): void {
     if (this.#hasData) return
-    this.#firstLoad = subscription.host.environment.clock.after(FIRST_LOAD_MS, () => {
+    this.#firstLoad = subscription.host.environment.clock.after(waitMs, () => {
       // A provider's client is idle while it has no user.
-      if (!['idle', 'denied'].includes(this.#client.state.status)) subscription.reload()
+      const isStopped = ['idle', 'denied', 'closed'].includes(this.#client.state.status)
+      if (!isStopped && !this.#hasData && !this.#running && !subscription.isConfirmed)
+        subscription.reload()
+      this.#loadUnsubscribed(subscription, Math.min(2 * waitMs, LAST_LOAD_MS))
     })
+    this.#firstLoad.unref?.()
   }
 
   protected override stop(): void {
@@ -110,7 +124,10 @@ export class LiveStore<Data> extends SubscriptionStore<unknown, Loaded<Data>> {
   /** A client of the application's own can continue as another user. */
   #checkUser(): void {
     const user = this.#client.identity?.user
-    if (this.#user !== undefined && user !== this.#user) this.lostAccess()
+    if (this.#user !== undefined && user !== this.#user) {
+      LATER_USERS.add(this.#client)
+      this.lostAccess()
+    }
     this.#user = user
   }
 
@@ -122,7 +139,7 @@ export class LiveStore<Data> extends SubscriptionStore<unknown, Loaded<Data>> {
 
   async #load(): Promise<void> {
     // One that is still running has timed out.
-    this.#abort()
+    this.#running?.abort()
     const { signal } = (this.#running = new AbortController())
     try {
       const data = await inTime(Promise.resolve(this.query.load(signal)), signal)
@@ -141,16 +158,17 @@ export class LiveStore<Data> extends SubscriptionStore<unknown, Loaded<Data>> {
 const identities = new WeakMap<WeakKey, number>()
 let lastIdentity = 0
 
-/** Arguments count by their content, so that an object can be written inline. Functions and most instances count by their identity. */
+/** Arguments count by their content, so that an object can be written inline. Functions and instances without `toJSON` count by their identity. */
 export function liveKey(args: readonly unknown[]): string {
   if (!Array.isArray(args))
     throw new TypeError(
       'useLive needs an array with the arguments of its query, such as [filter, page]',
     )
   return argumentKey(args, (value) => {
-    if (value instanceof Date) return `Date ${value.getTime()}`
-    if (value instanceof URLSearchParams || value instanceof URL)
-      return `URL ${JSON.stringify(String(value))}`
+    if (typeof value === 'symbol') return `symbol ${JSON.stringify(value.description)}`
+    if (value instanceof URLSearchParams) return `query ${value.toString()};`
+    // Such as a date of any library, or a URL.
+    if ('toJSON' in value) return `JSON ${JSON.stringify(value)}`
     if (value instanceof Set || value instanceof Map) return `items ${liveKey([...value])}`
     if (!identities.has(value)) identities.set(value, ++lastIdentity)
     return `#${identities.get(value)}`

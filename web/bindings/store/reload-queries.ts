@@ -45,6 +45,8 @@ export function reloadQueries(
   return async () => {
     const cache = client.getQueryCache()
     const reloads = cache.findAll({ queryKey }).map(async (query) => {
+      if (!('promise' in (query as object)))
+        throw new TypeError('reloadQueries needs TanStack Query 5.40 or later')
       const isUnused = query.getObserversCount() === 0
       // A router or Suspense may be waiting for the fetch of a query without observers.
       if (isUnused && !fetchOf(query)) cache.remove(query as never)

@@ -11,6 +11,7 @@ import { hasAppDefaults } from '../../client/options.ts'
 import { OWNER } from '../../client/owner.ts'
 import type { OwnerOptions } from '../../client/owner.ts'
 import type { ConnectionState } from '../../client/types.ts'
+import { LATER_USERS } from './later-users.ts'
 import { checkOptions, configurationOf, userIn } from './session-options.ts'
 import type { SessionOptions } from './session-options.ts'
 
@@ -53,8 +54,8 @@ export class Session {
   #wasSignedIn = false
   #printed: string | undefined
 
-  /** @throws {TypeError} For invalid options. */
-  constructor(options: SessionOptions) {
+  /** @param previous The session that it replaces. @throws {TypeError} For invalid options. */
+  constructor(options: SessionOptions, previous?: Session) {
     checkOptions(options)
     this.#options = options
     this.#user = userIn(options)
@@ -78,6 +79,8 @@ export class Session {
     }
     const url = socketUrl(options.url ?? '', hasAppDefaults(options))
     this.client = connect<Record<string, unknown>>(url, settings)
+    if (previous && (previous.#user !== this.#user || LATER_USERS.has(previous.client)))
+      LATER_USERS.add(this.client)
     this.#adviseOnFailure(url)
     this.#adviseOnExpiry()
   }

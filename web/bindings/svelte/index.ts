@@ -184,7 +184,7 @@ export function useLive<Data, Of extends ChannelName = ChannelName, Held extends
   args: MaybeStore<readonly unknown[]> = [],
   options: MaybeStore<SvelteLiveOptions<NoInfer<Data>>> = {},
 ): ReadableStore<LiveSnapshot<Data>> {
-  const query = (): LiveStore<Data>['query'] & { readonly key: string } => {
+  const query = (): LiveStore<Data>['query'] => {
     const given = valueOf(options)
     const key = liveKey(valueOf(args).map((each) => valueOf(each)))
     return { ...given, load, initial: valueOf(given.initial), key }

@@ -33,7 +33,7 @@ export function respcast<Channels extends object = DeclaredChannels>(
   function take(user: UserId): void {
     const next = { ...options, user }
     const before = session
-    if (!session?.fits(next)) session = new Session(next)
+    if (!session?.fits(next)) session = new Session(next, before)
     session.update(next)
     if (!isOnServer()) session.resume()
     if (session === before) return

@@ -270,12 +270,14 @@ export function useLive<
     toValue(options.enabled ?? true)
       ? toValue(name as MaybeRefOrGetter<Bytes | null | undefined>)
       : undefined
+  const argsKey = (): string => liveKey(toValue(args).map((each) => toValue(each)))
   const query = (): LiveStore<Data>['query'] => ({
     load,
     initial: toValue(options.initial),
     maxAgeMs: options.maxAgeMs,
+    key: argsKey(),
   })
-  const key = (): string => liveKey([keyOf(wanted()), toValue(args).map((each) => toValue(each))])
+  const key = (): string => JSON.stringify([keyOf(wanted()), argsKey()])
   let current: LiveStore<Data> | undefined
   const state = useStore(key, true, (of) =>
     // Without a key, it only gives the first state.

@@ -57,7 +57,7 @@ export const RespcastProvider: new () => { $props: SessionOptions } =
       return () => {
         const options = optionsOf(attrs)
         if (!session?.fits(options)) {
-          session = new Session(options)
+          session = new Session(options, session)
           key++
         }
         return h(Scope, { session, options, key }, slots)

@@ -1,6 +1,6 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { createApp, effectScope, shallowRef } from 'vue'
-import { liveKey, LiveStore } from '../../../../../web/bindings/store/index.ts'
+import { liveKey, LiveStore, Session } from '../../../../../web/bindings/store/index.ts'
 import * as svelte from '../../../../../web/bindings/svelte/index.ts'
 import * as vue from '../../../../../web/bindings/vue/index.ts'
 import { connected, pass } from '../../../../support/client/loads-bed.ts'
@@ -120,6 +120,14 @@ describe.each(Object.keys(BINDINGS))('useLive of %s', (binding) => {
     }
   })
 
+  test('server-rendered rows do not pass to arguments that changed before there was a name', async () => {
+    const { after, set } = start({ name: null, initial: ['first'] })
+    for (const props of [{ page: 2 }, { name: 'a' }]) {
+      set(props)
+      expect(await after(100)).toEqual(['pending', undefined])
+    }
+  })
+
   test.each([0, 2000])(
     'a denial after %i ms drops the data, which a grant loads again',
     async (ms) => {
@@ -141,7 +149,10 @@ describe.each(Object.keys(BINDINGS))('useLive of %s', (binding) => {
   test('loads, and follows its arguments, while the server is out of reach', async () => {
     const scene = connected({}, { reconnect: { baseMs: 1000, maxMs: 1000 } })
     scene.server.stop()
-    const { after, set } = start({}, scene)
+    const { after, db, set } = start({}, scene)
+    db.isDown = true
+    expect(await after(2000)).toEqual(['pending', undefined])
+    db.isDown = false
     expect(await after(2000)).toEqual(['pending', 'a 1 v0'])
     set({ page: 2 })
     expect(await after(2000)).toEqual(['pending', 'a 2 v0'])
@@ -168,7 +179,7 @@ test.each([
 ])('the data goes when the client %s', async (_name, change, next) => {
   const scene = connected({}, { token: 'ann' }, { login: (token) => `jwt:${token}` })
   const load = () => new Promise((resolve) => setTimeout(resolve, 300, scene.client.identity.user))
-  const store = new LiveStore(scene.client, 'a', { load })
+  const store = new LiveStore(scene.client, 'a', { load, key: '' })
   onTestFinished(store.subscribe(() => {}))
   await pass(2000)
   expect(store.snapshot().data).toBe('jwt:ann')
@@ -179,6 +190,19 @@ test.each([
   expect(store.snapshot().data).toBe(next)
 })
 
+test.each([
+  [['ann', 'ann'], 'rendered'],
+  [['ann', 'bob'], undefined],
+  [['ann', null, null], undefined],
+])('after the sessions of %j, a component that mounts shows %s', (users, data) => {
+  const { client } = users.reduce(
+    (previous, user) => new Session({ url: '/respcast', authorize: '/token', user }, previous),
+    undefined,
+  )
+  const store = new LiveStore(client, 'a', { load() {}, key: '', initial: 'rendered' })
+  expect(store.snapshot().data).toBe(data)
+})
+
 test('a load that has timed out is aborted, and its response is dropped', async () => {
   const { client } = connected()
   const signals = []
@@ -186,7 +210,7 @@ test('a load that has timed out is aborted, and its response is dropped', async 
     const count = signals.push(signal)
     return new Promise((resolve) => setTimeout(resolve, count === 1 ? 40_000 : 10, count))
   })
-  const store = new LiveStore(client, 'a', { load })
+  const store = new LiveStore(client, 'a', { load, key: '' })
   onTestFinished(store.subscribe(() => {}))
   await pass(50_000)
   expect([store.snapshot().status, store.snapshot().data, signals[0].aborted]).toEqual([
@@ -202,11 +226,13 @@ test('arguments count by their content, and functions by their identity', () => 
     new URLSearchParams({ text }),
     new Set([text]),
     new Date(text.length),
+    Temporal.PlainDate.from({ year: 2027, month: 1, day: text.length }),
+    { [Symbol.for('or')]: text },
   ]
   const keys = (text) => make(text).map((each) => liveKey([each]))
   expect(keys('a')).toEqual(keys('a'))
   expect(
     new Set([...keys('a'), ...keys('bb'), liveKey([make]), liveKey([keys]), liveKey([make])]).size,
-  ).toBe(10)
+  ).toBe(14)
   expect(() => liveKey({ initial: [] })).toThrow('needs an array')
 })

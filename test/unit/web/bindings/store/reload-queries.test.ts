@@ -112,6 +112,11 @@ test('an earlier page does not return with rows from before a change', async () 
   expect([show(1).data(), errors]).toEqual([undefined, []])
 })
 
+test('names the version that it needs', async () => {
+  const older = { getQueryCache: () => ({ findAll: () => [{ state: {} }] }) }
+  await expect(reloadQueries(older, ['orders'])()).rejects.toThrow('5.40 or later')
+})
+
 test('fetches neither a disabled query nor one with another key', async () => {
   const { change, db, show, subscribe } = start()
   show('all', QueryObserver, { enabled: false })
