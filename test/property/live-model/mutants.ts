@@ -8,7 +8,7 @@ const NOTICES = 'server/access/client/outage-notice.ts'
 export const MUTANTS: readonly (Edit & { readonly breaks: RegExp })[] = [
   {
     name: 'a message that waits for a load leaves the page live',
-    breaks: /onChange is live and over 5 s behind/,
+    breaks: /(onChange|useLive) is live and over 5 s behind/,
     file: COVERAGE,
     search: 'Math.min(this.#oldestMs, this.expiresMs) + GRACE_MS',
     replace: 'this.expiresMs + GRACE_MS',

@@ -53,6 +53,14 @@ export const FAULTS = {
     }
     application.cache = undefined
   },
+  /** Many other pages reload too, so the server assigns late times. */
+  async crowds({ application, dice }) {
+    const slots = application.pick()?.core.reloadSlots
+    if (!slots) return
+    slots.take = () => dice.below(30_000)
+    await sleep(dice.pick([5000, 40_000]))
+    delete slots.take
+  },
   async 'offline pages'({ pages, dice }) {
     const page = dice.pick(pages)
     page.setOffline(true)

@@ -1,6 +1,11 @@
 // The ways in which the manual keeps a list live. Each returns what it shows, and what it should show.
 
-import { channelStore, subscriptionGroup } from '../../../web/bindings/store/index.ts'
+import {
+  channelStore,
+  liveKey,
+  LiveStore,
+  subscriptionGroup,
+} from '../../../web/bindings/store/index.ts'
 import { Bound } from './bound.ts'
 import { openElement } from './element.ts'
 
@@ -73,6 +78,47 @@ export const VIEWS = {
         query = anyQuery(dice)
         state().reload()
       },
+    }
+  },
+
+  /** The same table. Each query has a store of its own. */
+  useLive(page, dice) {
+    const channel = dice.pick(CHANNELS.changing)
+    const bound = new Bound({ hasAge: true })
+    let query, store, end
+    function browse() {
+      const asked = (query = anyQuery(dice))
+      async function load() {
+        const requestedMs = Date.now()
+        return {
+          asked,
+          requestedMs,
+          rows: await page.request((rows) => select(rows[channel], asked), channel),
+        }
+      }
+      end?.()
+      store = new LiveStore(page.client, channel, { load, key: liveKey([asked]) }, store)
+      store.options = { ...store.options, onMessage: () => bound.changed() }
+      const show = () => {
+        const { status, data } = store.snapshot()
+        bound.shown(data?.requestedMs ?? -Infinity)
+        bound.status(status)
+        if (data && (data.asked !== asked || status === 'denied'))
+          bound.violation ??= 'shows rows that it must not'
+      }
+      end = store.subscribe(show)
+      show()
+    }
+    browse()
+    const [state, shown] = [() => store.snapshot(), () => store.snapshot().data?.rows]
+    return {
+      channel,
+      state,
+      bound,
+      hasAge: true,
+      shown,
+      expected: (rows) => select(rows[channel], query),
+      browse,
     }
   },
 
