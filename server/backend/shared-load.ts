@@ -11,6 +11,17 @@ const INTERVAL_MS = 125
 /** A query that takes longer may hang, so the next one starts beside it. */
 const MAX_WAIT_MS = 1000
 
+/**
+ * Runs a function in the async context of this library's import, which is the earliest that it knows. That of the call of `sharedLoad` would
+ * not do: a framework imports a route's module during its first request, and so in the context of that user.
+ */
+const atStartup = isRequestScoped()
+  ? undefined
+  : // The bundlers of edge runtimes reject a bare `process`, and an import of a built-in module.
+    (globalThis as Partial<typeof globalThis>).process
+      ?.getBuiltinModule?.('node:async_hooks')
+      .AsyncLocalStorage.snapshot()
+
 /** The calls that wait for the next query of a key. */
 interface Batch<Result> {
   readonly result: PromiseWithResolvers<Result>
@@ -20,9 +31,9 @@ interface Batch<Result> {
 /**
  * Makes a function whose calls with equal arguments share a query, and still see every change that was committed before them.
  *
- * Call it at startup, and check permissions outside `load`, which must depend on nothing but its arguments.
+ * Check permissions outside `load`, which must depend on nothing but its arguments.
  *
- * @param load Takes primitives, arrays and plain objects, and returns plain data. It runs in the async context of this call.
+ * @param load Takes primitives, arrays and plain objects, and returns plain data. It does not run in a caller's async context.
  * @returns Gives each caller its own copy of the result. It rejects with a `TypeError` for other arguments or results.
  * @example
  * const ordersOf = sharedLoad((org: string, page: number) => db.orders(org, page))
@@ -30,11 +41,6 @@ interface Batch<Result> {
 export function sharedLoad<Args extends readonly unknown[], Result>(
   load: (...args: Args) => Result | PromiseLike<Result>,
 ): (...args: Args) => Promise<Result> {
-  // The bundlers of edge runtimes reject an import of it, and a bare `process`.
-  const hooks = isRequestScoped()
-    ? undefined
-    : globalThis.process.getBuiltinModule('node:async_hooks')
-  const inOwnContext = hooks?.AsyncLocalStorage.snapshot()
   /** For each key with a query in flight, the calls that have come since it began. */
   const waiting = new Map<string, Batch<Result>>()
   const newBatch = (): Batch<Result> => ({ result: Promise.withResolvers(), callers: 0 })
@@ -61,10 +67,10 @@ export function sharedLoad<Args extends readonly unknown[], Result>(
 
   return async (...args) => {
     const key = argumentKey(args, rejectArgument)
-    if (!inOwnContext) return structuredClone(await query(args))
+    if (!atStartup || isRequestScoped()) return structuredClone(await query(args))
     const batch = waiting.get(key) ?? newBatch()
     batch.callers++
-    if (!waiting.has(key)) void inOwnContext(serve, key, structuredClone(args), batch)
+    if (!waiting.has(key)) void atStartup(serve, key, structuredClone(args), batch)
     return structuredClone(await batch.result.promise)
   }
 }

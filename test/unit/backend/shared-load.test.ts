@@ -39,7 +39,7 @@ test('calls one after the other wait for nothing', async () => {
 
 test("the function never runs in a caller's context, and each caller keeps its own", async () => {
   const user = new AsyncLocalStorage()
-  const load = user.run('startup', () => sharedLoad(() => sleep(10).then(() => user.getStore())))
+  const load = sharedLoad(() => sleep(10).then(() => user.getStore() ?? 'startup'))
   const calls = ['admin', 'guest', 'ann'].map((name) =>
     user.run(name, async () => [await load(), user.getStore()].join(' ')),
   )
