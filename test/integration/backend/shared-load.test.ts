@@ -31,7 +31,5 @@ test("a route that the first request imports does not keep that request's contex
     'route.mjs': `${IMPORT}; export const lazy = sharedLoad(() => user.getStore() ?? 'none')`,
   })
   const { stdout } = await run(folder, process.execPath, ['server.mjs'])
-  expect(stdout).toBe('none /admin
-none /guest
-')
+  expect(stdout).toBe('none /admin\nnone /guest\n')
 })

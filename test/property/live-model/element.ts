@@ -52,7 +52,11 @@ export function openElement(client, attributes, reload, bound) {
 
   for (const type of triggers) element.addEventListener(type, (event) => void send(event))
   const show = ({ status }) => bound.status((element.attributes.status = status))
-  const { signal } = new AbortController()
+  const removal = new AbortController()
+  const { signal } = removal
   const parts = { element, client, prefix: '', htmlAt: Infinity, signal, show }
-  return Object.assign(element, { subscription: new ElementSubscription(parts) })
+  return Object.assign(element, {
+    subscription: new ElementSubscription(parts),
+    remove: () => removal.abort(),
+  })
 }

@@ -177,7 +177,11 @@ export async function play(seed, { faults = [], views = Object.keys(VIEWS) } = {
     )
     return busy ? `a page with ${busy.kind} keeps sending requests` : problem()
   } finally {
-    for (const { client } of pages) client.close()
+    for (const { client, view } of pages) {
+      // Node.js keeps the listeners of a signal that never aborts.
+      view.close?.()
+      client.close()
+    }
     for (const instance of application.instances) if (instance.core) instance.stop(false)
     await time.pass(41_000)
     time.restore()

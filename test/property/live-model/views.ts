@@ -49,7 +49,15 @@ const elementWith = (attributes) => (page, dice) => {
   }
   const element = openElement(page.client, { ...attributes, name: channel }, reload, bound)
   const state = () => element.attributes
-  return { channel, state, bound, hasAge, shown: () => shown, expected: (rows) => rows[channel] }
+  return {
+    channel,
+    state,
+    bound,
+    hasAge,
+    close: element.remove,
+    shown: () => shown,
+    expected: (rows) => rows[channel],
+  }
 }
 
 export const VIEWS = {
