@@ -73,14 +73,28 @@ export const FAULTS = {
     await sleep(dice.pick([1000, 20_000, 100_000]))
     page.setHidden(false)
   },
-  async restarts({ application, dice }) {
-    const instance = application.pick()
-    if (!instance?.isWatched) return
+  async restarts({ application, dice }, instance = application.pick()) {
+    if (!instance?.isWatched || !instance.isServing) return
     instance.isServing = false
     while (instance.requests > 0 || !instance.isWatched) await sleep(10)
     instance.stop(true)
     await sleep(dice.pick([10, 2000, 20_000]))
     instance.start()
+  },
+  /** The report of the second loss is still held back at the restart. */
+  async 'failed publishes before a restart'(world) {
+    const instance = world.application.pick()
+    for (const _ of 'ab') {
+      if (!instance?.isWatched || !instance.isServing) return
+      instance.isIsolated = true
+      instance.syncLink()
+      write(world, instance)
+      await sleep(100)
+      instance.isIsolated = false
+      instance.syncLink()
+      await sleep(world.dice.pick([10, 700]))
+    }
+    await FAULTS.restarts(world, instance)
   },
   /** Between a commit and its publish or recheck. */
   async crashes(world) {
