@@ -37,7 +37,9 @@ describeInChromium('the state of a user with several tabs', (browser) => {
 
   async function join(options: object): Promise<Page> {
     const page = await watch('ann', options)
-    await page.evaluate(`(globalThis.subscription = client.subscribe('room', () => {})).ready`)
+    await page.evaluate(
+      `(globalThis.subscription = client.subscribe('room', () => {}, { on: { gap() {} } })).ready`,
+    )
     await inPage(observer, 'states').toEqual(['jwt:ann -'])
     return page
   }

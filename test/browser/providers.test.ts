@@ -48,7 +48,7 @@ const APP = `
     const [draft] = React.useState(() => ++app.drafts)
     hooks.usePresence('room')
     hooks.useSubscription([...(rest.list ?? [])], listed)
-    hooks.useSubscription('room', { onMessage: ({ data }) => app.toasts.push(user + ':' + data) })
+    hooks.useSubscription('room', { onMessage: ({ data }) => app.toasts.push(user + ':' + data), on: { gap() {} } })
     const room = hooks.useChannel('room', { ...structuredClone({ from, initial }), ...reaction(rest) })
     const parts = { draft, client: hooks.useRespcast(), ...hooks.usePublish('room') }
     if (isSuspended) React.use(never)
@@ -60,7 +60,7 @@ const APP = `
       const client = composables.useRespcast()
       composables.usePresence('room')
       composables.useSubscription(() => props.value.list, listed)
-      composables.useSubscription('room', { onMessage: ({ data }) => app.toasts.push(props.value.user + ':' + data) })
+      composables.useSubscription('room', { onMessage: ({ data }) => app.toasts.push(props.value.user + ':' + data), on: { gap() {} } })
       const room = composables.useChannel('room', {
         from: () => props.value.from, initial: Vue.computed(() => props.value.initial), ...reaction(props.value),
       })
