@@ -7,8 +7,6 @@ export type AsJson<Value> = Value extends string | number
       ? { [Key in keyof Value]: AsJson<Value[Key]> }
       : Value
 
-const PROMISE = 'a Promise that was not awaited'
-
 /**
  * `JSON.stringify` that loses no data unnoticed. It applies `toJSON`, and omits undefined properties.
  *
@@ -43,7 +41,7 @@ export function jsonOf(root: unknown, converts = false): string {
 /** Names bytes, a promise, or a `Set` or `Map` with items. @param given Returns the value before its `toJSON`, which a `Buffer` has. */
 function containerKind(value: unknown, given: () => unknown): string | undefined {
   if (typeof value !== 'object' || value === null) return undefined
-  if (isThenable(value)) return PROMISE
+  if (isThenable(value)) return 'Promise'
   const tag = tagOf(value)
   if (tag === 'Set' || tag === 'Map')
     return (value as ReadonlySet<unknown>).size === 0 ? undefined : tag
@@ -61,7 +59,7 @@ function lostKind(given: unknown, value: unknown): string | undefined {
   if (Array.isArray(value)) return undefined
   const tag = tagOf(value)
   if (typeof value !== 'object') return tag
-  if (isThenable(value)) return PROMISE
+  if (isThenable(value)) return 'Promise'
   const prototype = Reflect.getPrototypeOf(value)
   if (tag === 'Object' && !(prototype && Reflect.getPrototypeOf(prototype))) return undefined
   if (/^(String|Number|Boolean)$/.test(tag)) return lostKind(given, value.valueOf())

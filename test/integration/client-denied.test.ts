@@ -117,7 +117,8 @@ describe.each(variants(PAGE_TRANSPORTS))('pages over %s', (transport) => {
     const pages = connectPages(transport, server.wsUrl, options).map((client) => {
       open.onEnd(() => client.close())
       const seen: string[] = []
-      const { ready } = client.subscribe('room', (message) => seen.push(message.text()))
+      const on = { gap() {} }
+      const { ready } = client.subscribe('room', (message) => seen.push(message.text()), { on })
       return { client, seen, ready, room: client.presence('room'), errors: record(client, 'error') }
     })
     await Promise.all(pages.flatMap(({ ready, room }) => [ready, room.ready]))

@@ -150,7 +150,7 @@ test('publish rejects a lazy relation, and runs its getter once', async () => {
   const { all } = await start()
   const load = vi.fn<() => Promise<never[]>>(async () => [])
   const entity = Object.defineProperty({}, 'posts', { get: load, enumerable: true })
-  await expect(all.embedded.publish('free', entity)).rejects.toThrow('not awaited at posts')
+  await expect(all.embedded.publish('free', entity)).rejects.toThrow('Promise at posts')
   expect(load).toHaveBeenCalledOnce()
 })
 
